@@ -56,6 +56,8 @@ MACRO = re.compile(r"^\s*#define\s+(\w+)")
 MACROS_ALLOWED = {"XXH_INLINE_ALL"}
 DRAW = re.compile(r"[\w\])]\s*(?:\.|->)\s*(?:below|between|chance|next_u64)\s*\(|\bdraw(?:_\w+)?\s*\(")
 CALL = re.compile(r"([\w>\])]+)\s*\(")
+# A step that runs only if the variable which it overwrites holds no failure, as in `done = done ? step() : done`.
+CHAINED_STEP = re.compile(r"(?<![\w.>])(\w+) =\s+(?:!?\1\s+\?|\1 &&[^;?]*\?[^;]*:\s+\1\s*[;)])")
 NO_CALLS = {"if", "while", "for", "switch", "return", "co_return", "sizeof", "alignof", "decltype", "noexcept", "catch"}
 
 
@@ -251,8 +253,10 @@ def check_source(path, relative, outline, allowed, pure, report):
         report(relative, line, "two draws of a Prng in an order that is the compiler's to choose: name them, or use braces")
 
     room = module_of(str(relative)[4:]) if relative.parts[0] == "src" else None
-    code_lines = strip_comments_and_strings(text).splitlines()
-    for number, (line, code) in enumerate(zip(lines, code_lines), 1):
+    stripped = strip_comments_and_strings(text)
+    for step in CHAINED_STEP.finditer(stripped):
+        report(relative, stripped.count("\n", 0, step.start()) + 1, "a chain of conditional steps: return early instead")
+    for number, (line, code) in enumerate(zip(lines, stripped.splitlines()), 1):
         include = INCLUDE.match(line)
         if include and room:
             target = module_of(include.group(1))

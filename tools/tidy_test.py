@@ -70,6 +70,8 @@ CASES = [
     ("src/programs/server/planted.cpp", "void f() { replica.node().take_output(output); }\n", "only host::Member drives a node"),
     ("src/simulation/sim/planted.cpp", "void f() { node.mutable_core().connected(peer); }\n", "only host::Member drives a node"),
     ("src/support/net/planted.cpp", "std::thread t;\n", "threads start only in"),
+    ("src/support/base/planted.cpp", "void f() {\n  done = done ? g() : done;\n}\n", "cpp:2: a chain of conditional steps"),
+    ("src/support/base/planted.cpp", "void f() {\n  if (a =\n      a && b ? g() : a; !a) {}\n}\n", "cpp:2: a chain of conditional steps"),
     ("src/support/base/planted.cpp", "#define LOUD 1\n", "a macro of our own"),
     ("src/simulation/sim/planted.cpp", "int f(Prng& prng) { return g(prng.below(6), prng.chance(1, 2)); }\n", "two draws of a Prng"),
     ("src/simulation/sim/planted.cpp", "void f(Scene& s) { s.add(s.draw(1, 30), s.draw_server()); }\n", "two draws of a Prng"),
@@ -92,6 +94,7 @@ CLEAN = [
     ("src/support/base/planted.cpp", "int f() {\n" + "  ;\n" * 60 + "}\nint g() {\n" + "  ;\n" * 60 + "}\n"),
     ("src/zookeeper/tree/planted.cpp", '// #include <chrono>\n#include "support/base/ids.hpp"\n'),
     ("src/support/net/planted.cpp", "#include <chrono>\n"),
+    ("src/support/base/planted.cpp", "void f() {\n  node->data = data ? *data : 0;\n  seen = seen && (a ? b : c);\n}\n"),
     ("src/replicated_log/raft/planted.hpp", '#pragma once\n#include "support/base/text.hpp"\nstd::string f(std::string_view a);  // std::vector\n'),
     (
         "src/simulation/sim/planted.cpp",

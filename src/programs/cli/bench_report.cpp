@@ -89,8 +89,12 @@ void Measured::merge(const Measured& other) {
   seconds = std::max(seconds, other.seconds);
   client_cpu_us += other.client_cpu_us;
   client_busy = std::max(client_busy, other.client_busy);
-  server_before = server_before ? server_before : other.server_before;
-  server_after = server_after ? server_after : other.server_after;
+  if (!server_before) {
+    server_before = other.server_before;
+  }
+  if (!server_after) {
+    server_after = other.server_after;
+  }
   behind += other.behind;
   losses.first_reason = losses.count == 0 ? other.losses.first_reason : losses.first_reason;
   losses.count += other.losses.count;

@@ -349,7 +349,9 @@ int check(const Target& target, const std::string& members) {
     if (const auto member = formats::parse_server_line(line)) {
       std::optional<Digests>& digests = servers[member->id];
       for (const client::Destination& address : addresses_in(target, members, member->id)) {
-        digests = digests ? digests : ask_digests(address);
+        if (!digests) {
+          digests = ask_digests(address);
+        }
       }
     }
   }

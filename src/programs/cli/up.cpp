@@ -174,9 +174,13 @@ Result<void> write_files(up::Layout& layout, const std::string& directory) {
     append_item(access.admin_ports, fmt::format("127.0.0.1:{}", place.admin_port), ",");
   }
   layout.super_digest = replica::digest_id(access.auth, digest_algorithm_of(layout));
-  Result<void> written = up::provide_secret(layout, directory);
-  written = written ? up::write_files(layout) : written;
-  return written ? up::write_access(directory, access) : written;
+  if (auto provided = up::provide_secret(layout, directory); !provided) {
+    return provided;
+  }
+  if (auto written = up::write_files(layout); !written) {
+    return written;
+  }
+  return up::write_access(directory, access);
 }
 
 up::Fixture fixture_of(const UpArguments& arguments, const up::Layout& layout, const std::string& directory) {

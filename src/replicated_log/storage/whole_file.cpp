@@ -30,6 +30,13 @@ Result<void> copy_contents(File& source, File& copy) {
 
 }  // namespace
 
+Result<void> write_durably(File& file, std::uint64_t offset, ByteView bytes) {
+  if (auto written = file.write(offset, bytes); !written) {
+    return written;
+  }
+  return file.sync();
+}
+
 Result<std::unique_ptr<File>> write_whole_file(Disk& disk, const std::string& directory, const std::string& name,
                                                ByteView bytes) {
   const std::string path = directory + "/" + name;
@@ -43,11 +50,8 @@ Result<std::unique_ptr<File>> write_whole_file(Disk& disk, const std::string& di
   if (!file) {
     return file;
   }
-  if (auto written = (*file)->write(0, bytes); !written) {
+  if (const auto written = write_durably(**file, 0, bytes); !written) {
     return std::unexpected(written.error());
-  }
-  if (auto synced = (*file)->sync(); !synced) {
-    return std::unexpected(synced.error());
   }
   if (auto renamed = disk.rename(temporary, path); !renamed) {
     return std::unexpected(renamed.error());
@@ -110,12 +114,37 @@ Result<void> move_file(Disk& disk, const std::string& from, const std::string& t
   return disk.remove(from);
 }
 
+Result<void> move_if_present(Disk& disk, const std::string& directory, const std::string& folder,
+                             const std::string& name) {
+  const Result<bool> exists = disk.exists(directory + "/" + name);
+  if (!exists || !*exists) {
+    return exists ? Result<void>{} : std::unexpected(exists.error());
+  }
+  if (auto made = disk.make_directory(folder); !made) {
+    return made;
+  }
+  if (auto moved = disk.rename(directory + "/" + name, folder + "/" + name); !moved) {
+    return moved;
+  }
+  if (auto synced = disk.sync_directory(folder); !synced) {
+    return synced;
+  }
+  return disk.sync_directory(directory);
+}
+
 Result<std::vector<std::string>> list_if_present(Disk& disk, const std::string& folder) {
   const Result<bool> exists = disk.exists(folder);
   if (!exists) {
     return std::unexpected(exists.error());
   }
   return *exists ? disk.list(folder) : std::vector<std::string>();
+}
+
+Result<void> remove_durably(Disk& disk, const std::string& path) {
+  if (auto removed = disk.remove(path); !removed) {
+    return removed;
+  }
+  return disk.sync_directory(path.substr(0, path.find_last_of('/')));
 }
 
 Result<void> remove_files(Disk& disk, const std::string& folder, std::string_view prefix) {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "replicated_log/formats/packing.hpp"
+#include "replicated_log/storage/whole_file.hpp"
 #include "support/base/checksum.hpp"
 
 namespace quorate::journal {
@@ -33,11 +34,16 @@ Result<void> write_corrections(storage::Disk& disk, const JournalConfig& journal
   if (!file) {
     return std::unexpected(file.error());
   }
-  Result<void> done = (*file)->truncate(0);
-  done = done ? (*file)->write(0, bytes) : done;
-  done = done ? (*file)->sync() : done;
-  done = done ? disk.rename(path + ".new", path) : done;
-  return done ? disk.sync_directory(journal.directory) : done;
+  if (auto emptied = (*file)->truncate(0); !emptied) {
+    return emptied;
+  }
+  if (auto written = storage::write_durably(**file, 0, bytes); !written) {
+    return written;
+  }
+  if (auto renamed = disk.rename(path + ".new", path); !renamed) {
+    return renamed;
+  }
+  return disk.sync_directory(journal.directory);
 }
 
 Result<tree::TimeCorrections> read_corrections(storage::Disk& disk, const JournalConfig& journal) {

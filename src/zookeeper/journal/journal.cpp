@@ -183,10 +183,11 @@ Result<std::optional<JournalSpan>> Journal::recover_file(const std::string& name
     }
   }
   bytes_cut_ += *size - whole_bytes;
+  if (const auto cut = end && whole_bytes < *size ? (*file)->truncate(whole_bytes) : Result<void>(); !cut) {
+    return std::unexpected(cut.error());
+  }
   // Sync even if nothing is truncated, because the previous process may have left the file unsynced.
-  Result<void> done = end && whole_bytes < *size ? (*file)->truncate(whole_bytes) : Result<void>();
-  done = !done ? done : end ? (*file)->sync() : disk_.remove(path_of(name));
-  if (!done) {
+  if (const auto done = end ? (*file)->sync() : disk_.remove(path_of(name)); !done) {
     return std::unexpected(done.error());
   }
   return end;
@@ -474,16 +475,20 @@ Result<std::int64_t> Journal::erase(const wire::Erasure& erasure) {
   }
   const std::int64_t last = doomed > 0 ? span_of(doomed - 1).last : 0;
   remove_other_files(INT64_MAX);
-  Result<void> done = other_files_.empty()
-                          ? Result<void>()
-                          : failure(ErrorCode::io, "cannot delete " + path_of(other_files_.front().name));
-  while (done && doomed > 0) {
+  if (!other_files_.empty()) {
+    return failure(ErrorCode::io, "cannot delete " + path_of(other_files_.front().name));
+  }
+  while (doomed > 0) {
     const std::size_t blocks = std::min(doomed, files_.front().blocks);
-    done = blocks == files_.front().blocks ? remove_oldest_file() : cut_oldest_file(blocks);
+    if (const auto erased = blocks == files_.front().blocks ? remove_oldest_file() : cut_oldest_file(blocks); !erased) {
+      return std::unexpected(erased.error());
+    }
     doomed -= blocks;
   }
-  done = done && !files_.empty() ? disk_.sync_directory(config_.directory) : done;
-  return done ? Result<std::int64_t>(last) : std::unexpected(done.error());
+  if (const auto synced = files_.empty() ? Result<void>() : disk_.sync_directory(config_.directory); !synced) {
+    return std::unexpected(synced.error());
+  }
+  return last;
 }
 
 // Replaces the oldest file by a copy without its first blocks.

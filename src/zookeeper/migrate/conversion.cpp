@@ -175,13 +175,17 @@ Result<void> normalize(Loaded& loaded, const LoadOptions& options) {
   if (loaded.tree->sessions().contains(0) || loaded.tree->sessions().contains(tree::container_owner)) {
     return failure(ErrorCode::corrupt, "a session has an id that ZooKeeper never gives");
   }
-  Result<void> done = normalize_owners(loaded, options);
-  done = done ? check_znodes(loaded) : done;
-  done = done ? close_unknown_acls(loaded, options) : done;
-  if (done) {
-    recount_quotas(*loaded.tree);
+  if (auto normalized = normalize_owners(loaded, options); !normalized) {
+    return normalized;
   }
-  return done;
+  if (auto checked = check_znodes(loaded); !checked) {
+    return checked;
+  }
+  if (auto closed = close_unknown_acls(loaded, options); !closed) {
+    return closed;
+  }
+  recount_quotas(*loaded.tree);
+  return {};
 }
 
 Zxid zxid_base_after(const Loaded& loaded, std::uint32_t accepted_epoch) {

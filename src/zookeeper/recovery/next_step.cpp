@@ -174,10 +174,14 @@ std::optional<Step> Diagnosis::step_at(const formats::Abort& abort) const {
   if (!step) {
     step = is_applying ? step_for(Kind::start, is_untried) : step_for(Kind::stop, &ServerReport::is_running);
   }
-  step = step ? step : check_mounts();
-  step = step ? step : list_members();
   if (step) {
     return step;
+  }
+  if (std::optional<Step> mount = check_mounts()) {
+    return mount;
+  }
+  if (std::optional<Step> listing = list_members()) {
+    return listing;
   }
   const bool replays_entry = is_applying && source_ && source_->kind != Source::Kind::backup;
   return go_on(replays_entry ? source_before(reports_, abort) : source_);
@@ -392,8 +396,10 @@ std::optional<Step> Diagnosis::rejoin() const {
     return step;
   }
   step = step_for(Kind::start, [](const ServerReport& report) { return report.state == State::stopped; });
-  step =
-      step ? step : step_for(Kind::read_log, [](const ServerReport& report) { return report.state == State::waiting; });
+  if (step) {
+    return step;
+  }
+  step = step_for(Kind::read_log, [](const ServerReport& report) { return report.state == State::waiting; });
   return step.value_or(Step{});
 }
 

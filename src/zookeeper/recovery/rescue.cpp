@@ -139,10 +139,14 @@ Result<Remains> read_remains(const Environment& environment, const RescueOptions
   tree::Tree tree = tree::Tree::for_loading();
   Result<storage::Inspection> inspection =
       directory ? load_directory(environment, *directory, tree) : std::unexpected(directory.error());
-  Result<void> done = inspection ? storage::add_salvaged_entries(*directory, inspection->recovery)
-                                 : std::unexpected(inspection.error());
-  if (done = done ? refuse_to_rescue(*directory, *inspection, options) : done; !done) {
-    return std::unexpected(done.error());
+  if (!inspection) {
+    return std::unexpected(inspection.error());
+  }
+  if (const auto added = storage::add_salvaged_entries(*directory, inspection->recovery); !added) {
+    return std::unexpected(added.error());
+  }
+  if (const auto allowed = refuse_to_rescue(*directory, *inspection, options); !allowed) {
+    return std::unexpected(allowed.error());
   }
   std::string files = storage::describe(*directory, *inspection);
   raft::Recovered& log = inspection->recovery.log.recovered;
@@ -150,8 +154,9 @@ Result<Remains> read_remains(const Environment& environment, const RescueOptions
   const Index committed = std::max(log.commit_hint, log.snapshot.index);
   const NodeId node = number_of(directory->identity(), inspection->recovery);
   SavedState state = state_of_directory(*directory, inspection->recovery, std::move(tree));
-  if (done = options.journal.empty() ? done : add_journal(environment, state, options.journal); !done) {
-    return std::unexpected(done.error());
+  if (const auto added = options.journal.empty() ? Result<void>() : add_journal(environment, state, options.journal);
+      !added) {
+    return std::unexpected(added.error());
   }
   const formats::DataEnd end = state.end;
   const std::string history = options.journal.empty() ? options.from.data + "/history" : options.journal;
@@ -336,8 +341,10 @@ Result<storage::RepairReport> set_aside(const Environment& environment, const st
           fmt::format("set aside: any data of this server goes to {}, and nothing is deleted. The server then joins a "
                       "cluster empty, or votes for a restored one. Do this only if quorate doctor advises it\n{}",
                       aside, describe_latest_restrictions(read_journal_rules(disk, paths)))};
-  Result<void> done = act ? directory.claim() : Result<void>();
-  const Result<bool> exists = done ? directory.read_or_infer_identity(NodeId{1}) : std::unexpected(done.error());
+  if (const auto claimed = act ? directory.claim() : Result<void>(); !claimed) {
+    return std::unexpected(claimed.error());
+  }
+  const Result<bool> exists = directory.read_or_infer_identity(NodeId{1});
   if (!exists || !act) {
     return exists ? Result<storage::RepairReport>(report) : std::unexpected(exists.error());
   }
@@ -347,16 +354,28 @@ Result<storage::RepairReport> set_aside(const Environment& environment, const st
         paths.data + " holds no log, but this server had one: pass its directory (dataLogDir) with --log-dir");
   }
   for (const char* const folder : {host::restore_folder, "successor"}) {
-    done = done ? host::StagedState(wire::content_format, disk, paths.data, folder).discard() : done;
+    if (const auto discarded = host::StagedState(wire::content_format, disk, paths.data, folder).discard();
+        !discarded) {
+      return std::unexpected(discarded.error());
+    }
   }
-  done = done ? host::remove_departure(disk, paths.data) : done;
+  if (const auto removed = host::remove_departure(disk, paths.data); !removed) {
+    return std::unexpected(removed.error());
+  }
   // Even an empty directory gets the folder, which shows that it is not the mount point of a missing volume.
-  if (done && (*exists || !storage::has_set_aside(directory))) {
-    done = *exists ? done : directory.create({.node = NodeId{1}, .incarnation_high = environment.random()});
-    done =
-        done ? storage::move_data_aside(directory, /*drops_mark=*/!directory.loss(), storage::Aside::everything) : done;
+  if (*exists || !storage::has_set_aside(directory)) {
+    if (const auto created =
+            *exists ? Result<void>() : directory.create({.node = NodeId{1}, .incarnation_high = environment.random()});
+        !created) {
+      return std::unexpected(created.error());
+    }
+    if (const auto moved =
+            storage::move_data_aside(directory, /*drops_mark=*/!directory.loss(), storage::Aside::everything);
+        !moved) {
+      return std::unexpected(moved.error());
+    }
   }
-  return done ? Result<storage::RepairReport>(report) : std::unexpected(done.error());
+  return report;
 }
 
 }  // namespace quorate::recovery

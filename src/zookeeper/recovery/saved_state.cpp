@@ -10,7 +10,7 @@
 #include "replicated_log/storage/directory/founding_file.hpp"
 #include "replicated_log/storage/opening/loss_review.hpp"
 #include "support/base/checksum.hpp"
-#include "zookeeper/recovery/shell_word.hpp"
+#include "support/base/display/shell_word.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/wire/disk/content_format.hpp"
 #include "zookeeper/wire/disk/snapshot_items.hpp"
@@ -25,12 +25,16 @@ Result<void> apply_log(const Environment& environment, replica::Restored& restor
   const paxos::ClusterId cluster{.high = restored.header.cluster_high, .low = restored.header.cluster_low};
   replica::Survivor survivor(std::move(restored), Prng(environment.random()));
   tree::Tree tree = tree::Tree::for_loading();
-  Result<void> done = survivor.check_complete();
-  for (const tree::SnapshotItem& item : survivor.items()) {
-    done = done ? tree.load(item) : done;
+  if (auto complete = survivor.check_complete(); !complete) {
+    return complete;
   }
-  if (done = done ? tree.finish_loading(environment.executor) : done; !done) {
-    return done;
+  for (const tree::SnapshotItem& item : survivor.items()) {
+    if (auto loaded = tree.load(item); !loaded) {
+      return loaded;
+    }
+  }
+  if (auto finished = tree.finish_loading(environment.executor); !finished) {
+    return finished;
   }
   formats::SnapshotHeader header =
       node::first_header(survivor.node(), {.id = cluster, .voter = {.id = NodeId{1}, .incarnation = {.high = 1}}});

@@ -49,24 +49,37 @@ Result<void> Target::check_free() {
 Result<bool> Target::claim() {
   did_exist_ = environment_.disk.exists(directory_.paths().data).value_or(true);
   was_unfinished_ = host::has_unfinished_restore(environment_.disk, directory_.paths());
-  Result<void> done = check_free();
+  if (const auto checked = check_free(); !checked) {
+    return std::unexpected(checked.error());
+  }
   // The mark comes before the lock file, so that an interruption never leaves a directory that looks untouched.
-  done = done ? environment_.disk.make_directory(directory_.paths().data + "/" + host::restore_folder) : done;
-  if (!done) {
-    return std::unexpected(done.error());
+  if (const auto marked = environment_.disk.make_directory(directory_.paths().data + "/" + host::restore_folder);
+      !marked) {
+    return std::unexpected(marked.error());
   }
-  if (done = directory_.claim(); !done && !was_unfinished_) {
-    (void)environment_.disk.remove(directory_.paths().data + "/" + host::restore_folder);
+  if (const auto claimed = directory_.claim(); !claimed) {
+    if (!was_unfinished_) {
+      (void)environment_.disk.remove(directory_.paths().data + "/" + host::restore_folder);
+    }
+    return std::unexpected(claimed.error());
   }
-  Result<bool> is_staged = done ? staged_.is_complete() : std::unexpected(done.error());
+  Result<bool> is_staged = staged_.is_complete();
   if (!is_staged) {
     return is_staged;
   }
-  done = *is_staged ? staged_.install(directory_, host::StagedState::Replaces::anything) : done;
+  if (*is_staged) {
+    if (const auto installed = staged_.install(directory_, host::StagedState::Replaces::anything); !installed) {
+      return std::unexpected(installed.error());
+    }
+  }
   // The source of a command that sets data aside may have moved by now. Any other source is read again.
-  const bool is_finished = *is_staged && sets_aside_;
-  done = done && !is_finished ? staged_.begin() : done;
-  return done ? Result<bool>(is_finished) : std::unexpected(done.error());
+  if (*is_staged && sets_aside_) {
+    return true;
+  }
+  if (const auto begun = staged_.begin(); !begun) {
+    return std::unexpected(begun.error());
+  }
+  return false;
 }
 
 void Target::abandon() {
@@ -91,10 +104,9 @@ Result<void> Target::refuse_to_go_back(const formats::DataEnd& end) {
 
 Result<void> Target::write(replica::Survivor& survivor, const paxos::Backup& backup, const formats::DataEnd& end,
                            NodeId node) {
-  Result<void> done = refuse_to_go_back(end);
-  if (!done) {
+  if (auto allowed = refuse_to_go_back(end); !allowed) {
     abandon();
-    return done;
+    return allowed;
   }
   const node::NewCluster cluster{
       .id = paxos::restored_cluster_id(backup, environment_.random()),
@@ -102,7 +114,9 @@ Result<void> Target::write(replica::Survivor& survivor, const paxos::Backup& bac
       .time = environment_.now()};
   if (const std::string& path = directory_.paths().data; !environment_.disk.exists(path + "/myid").value_or(false)) {
     const auto named = storage::write_whole_file(environment_.disk, path, "myid", fmt::format("{}\n", raw(node)));
-    done = named ? done : std::unexpected(named.error());
+    if (!named) {
+      return std::unexpected(named.error());
+    }
   }
   // A restored server rejoins its source's cluster if that still has a leader. Here the operator has decided
   // against that cluster, so the record must not match its id. The first half stays, by which the doctor compares the
@@ -111,8 +125,10 @@ Result<void> Target::write(replica::Survivor& survivor, const paxos::Backup& bac
   if (sets_aside_) {
     recorded.source.low = 1;
   }
-  done = done ? staged_.write(survivor.node(), survivor.first_header(cluster), recorded, end) : done;
-  return done ? staged_.install(directory_, host::StagedState::Replaces::anything) : done;
+  if (auto written = staged_.write(survivor.node(), survivor.first_header(cluster), recorded, end); !written) {
+    return written;
+  }
+  return staged_.install(directory_, host::StagedState::Replaces::anything);
 }
 
 }  // namespace quorate::recovery

@@ -90,6 +90,16 @@ zk::Error explained(zk::Error error, const zk::Client& session) {
 
 using Action = std::function<zk::Result<void>(const zk::Client&, const std::string& path)>;
 
+zk::Result<void> prepare_and_run(zk::Client& session, const Action& action, const std::string& path) {
+  if (auto prepared = prepare(session); !prepared) {
+    return prepared;
+  }
+  if (auto done = action(session, path); !done) {
+    return done;
+  }
+  return flush_stdout();
+}
+
 int with_session(const AccessOptions& options, const Action& action) {
   const auto cluster = ClusterTarget::find(options.connection, ClusterTarget::Role::administrator);
   zk::Result<zk::Client> session =
@@ -98,9 +108,8 @@ int with_session(const AccessOptions& options, const Action& action) {
     return report_failure("access", session.error());
   }
   const std::string chroot = options.path.empty() ? "" : cluster->chroot();
-  zk::Result<void> done = prepare(*session);
-  done = done ? action(*session, options.path == "/" && !chroot.empty() ? chroot : chroot + options.path) : done;
-  done = done ? flush_stdout() : done;
+  const std::string path = options.path == "/" && !chroot.empty() ? chroot : chroot + options.path;
+  const zk::Result<void> done = prepare_and_run(*session, action, path);
   return done ? 0 : report_failure("access", with_outage(explained(done.error(), *session), cluster->client_options()));
 }
 

@@ -23,13 +23,18 @@ namespace {
 
 Result<std::uint64_t> download_into(AdminPort& port, const char* command, storage::File& file) {
   std::uint64_t bytes = 0;
-  Result<void> step = file.truncate(0);
-  step = !step ? step : port.run_command(command, [&](std::string_view piece) {
+  const auto append = [&](std::string_view piece) {
     progress_add(piece.size());
     return file.write(std::exchange(bytes, bytes + piece.size()), piece);
-  });
-  if (step = step ? file.sync() : step; !step) {
-    return std::unexpected(std::move(step.error()));
+  };
+  if (const auto emptied = file.truncate(0); !emptied) {
+    return std::unexpected(emptied.error());
+  }
+  if (const auto received = port.run_command(command, append); !received) {
+    return std::unexpected(received.error());
+  }
+  if (const auto synced = file.sync(); !synced) {
+    return std::unexpected(synced.error());
   }
   return bytes;
 }
@@ -108,10 +113,17 @@ Result<std::string> save_as(const std::string& name,
   storage::PosixDisk disk;
   PartialFile partial(disk, target.string());
   const auto file = partial.open();
-  const Result<std::string> contents = file ? fill(**file, partial.path()) : std::unexpected(file.error());
-  Result<void> kept = contents ? disk.rename(partial.path(), target.string()) : std::unexpected(contents.error());
-  kept = kept ? disk.sync_directory(target.parent_path().string()) : kept;
-  return kept ? contents : std::unexpected(kept.error());
+  Result<std::string> contents = file ? fill(**file, partial.path()) : std::unexpected(file.error());
+  if (!contents) {
+    return contents;
+  }
+  if (const auto renamed = disk.rename(partial.path(), target.string()); !renamed) {
+    return std::unexpected(renamed.error());
+  }
+  if (const auto synced = disk.sync_directory(target.parent_path().string()); !synced) {
+    return std::unexpected(synced.error());
+  }
+  return contents;
 }
 
 // Saves the history and uploads. The snapshot leaves the machine even if the history fails.

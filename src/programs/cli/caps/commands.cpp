@@ -195,8 +195,8 @@ int run_on_caps(const LimitOptions& options, CapCheck check, const CapAction& ac
   if (!stored) {
     return report_failure("limit", stored.error());
   }
-  zk::Result<void> done = action(*client, cap, *stored);
-  done = done ? flush_stdout() : done;
+  const zk::Result<void> acted = action(*client, cap, *stored);
+  const zk::Result<void> done = acted ? flush_stdout() : acted;
   return done ? 0 : report_failure("limit", with_outage(done.error(), cluster->client_options()));
 }
 

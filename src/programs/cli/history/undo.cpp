@@ -335,10 +335,11 @@ zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments
                      .changes_max = past::HistoryReader::examined_changes_max});
   znodes::OperationRunner runner(client, "undo");
   subtree::Context& context = runner.context();
-  zk::Result<void> result = reader.explained(search.run(*now));
-  result = result ? runner.run<void>([&context](auto done) { context.prepare(std::move(done)); }) : result;
-  if (!result) {
-    return result;
+  if (auto searched = reader.explained(search.run(*now)); !searched) {
+    return searched;
+  }
+  if (auto prepared = runner.run<void>([&context](auto done) { context.prepare(std::move(done)); }); !prepared) {
+    return prepared;
   }
   const UndoPlan& plan = search.plan();
   const std::size_t requests =
@@ -346,7 +347,7 @@ zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments
   if (!arguments.json) {
     print_plan(search, requests, arguments);
   }
-  result = flush_stdout();
+  zk::Result<void> result = flush_stdout();
   const bool is_other_plan = arguments.plan && *arguments.plan != plan_id(plan);
   UndoResult done;
   if (result && is_other_plan) {

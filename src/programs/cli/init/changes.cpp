@@ -249,12 +249,16 @@ Result<std::string> create_cluster(Cluster& cluster, const std::vector<std::stri
            {first + "/quorate-backup.timer", std::string(backup_timer())},
            {first + "/zoo.cfg", std::string(common_config())}};
   set_line(files[first + "/zoo.cfg"], super_digest_key, replica::digest_id("super:" + password, "SHA1"));
-  Result<void> done = name_host(files, first, 1, {.host = {}, .quorum_port = 2888, .election_port = 3888});
-  for (const std::string& host : hosts) {
-    done = done ? add_host(files, host) : done;
+  if (const auto named = name_host(files, first, 1, {.host = {}, .quorum_port = 2888, .election_port = 3888}); !named) {
+    return std::unexpected(named.error());
   }
-  if (done = done ? issue(files, Authority::Holder::client, "operator") : done; !done) {
-    return std::unexpected(done.error());
+  for (const std::string& host : hosts) {
+    if (const auto added = add_host(files, host); !added) {
+      return std::unexpected(added.error());
+    }
+  }
+  if (const auto issued = issue(files, Authority::Holder::client, "operator"); !issued) {
+    return std::unexpected(issued.error());
   }
   list_servers(files);
   use_password(files, password);
@@ -269,12 +273,14 @@ Result<std::string> create_cluster(Cluster& cluster, const std::vector<std::stri
 
 Result<std::string> add_client(Cluster& cluster, const std::string& name) {
   const std::string stem = cluster.name + "/operator/clients/" + name;
-  Result<void> done = check_client_name(name);
-  if (done && !word_in(cluster.files, "operator/clients/" + name + ".pem").empty()) {
+  if (const auto checked = check_client_name(name); !checked) {
+    return std::unexpected(checked.error());
+  }
+  if (!word_in(cluster.files, "operator/clients/" + name + ".pem").empty()) {
     return failure(ErrorCode::refused, stem + ".pem exists; to issue a new certificate, move it away first");
   }
-  if (done = done ? issue(cluster.files, Authority::Holder::client, name) : done; !done) {
-    return std::unexpected(done.error());
+  if (const auto issued = issue(cluster.files, Authority::Holder::client, name); !issued) {
+    return std::unexpected(issued.error());
   }
   write_client_environment(cluster, name);
   set_line(cluster.files["operator/clients/" + name + ".env"], "export QUORATE_SERVER",
@@ -309,19 +315,25 @@ Result<std::string> change_hosts(Cluster& cluster, const std::vector<std::string
                                            script_command(cluster, "deploy"));
   }
   const std::vector<std::string> before = hosts_in(cluster.files);
-  Result<void> done = check_changeable(cluster);
-  if (done && line_value(cluster.files[before.front() + "/zoo.cfg"], "reloadServerLines") != "true") {
+  if (const auto checked = check_changeable(cluster); !checked) {
+    return std::unexpected(checked.error());
+  }
+  if (line_value(cluster.files[before.front() + "/zoo.cfg"], "reloadServerLines") != "true") {
     return failure(ErrorCode::refused, "this needs reloadServerLines=true in every zoo.cfg, without reconfigEnabled");
   }
-  done = done && !added.empty() ? check_hosts(added) : done;
-  for (std::size_t at = 0; done && at < added.size(); ++at) {
-    done = add_host(cluster.files, added[at], at < removed.size() ? word_in(cluster.files, removed[at] + "/myid") : "");
+  if (const auto checked = added.empty() ? Result<void>() : check_hosts(added); !checked) {
+    return std::unexpected(checked.error());
+  }
+  for (std::size_t at = 0; at < added.size(); ++at) {
+    const std::string number = at < removed.size() ? word_in(cluster.files, removed[at] + "/myid") : "";
+    if (const auto done = add_host(cluster.files, added[at], number); !done) {
+      return std::unexpected(done.error());
+    }
   }
   for (const std::string& host : removed) {
-    done = done ? remove_host(cluster, host) : done;
-  }
-  if (!done) {
-    return std::unexpected(done.error());
+    if (const auto done = remove_host(cluster, host); !done) {
+      return std::unexpected(done.error());
+    }
   }
   const std::vector<std::string> hosts = hosts_in(cluster.files);
   if (hosts != before) {

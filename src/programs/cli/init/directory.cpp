@@ -50,22 +50,25 @@ Result<void> create_file(const fs::path& folder, const std::string& name, const 
   return is_written ? Result<void>() : checked(path, {errno, std::generic_category()});
 }
 
+Result<void> fill_and_rename(const std::string& partial, const Files& files, const fs::path& folder) {
+  for (const auto& [name, text] : files) {
+    if (auto written = create_file(partial, name, text); !written) {
+      return written;
+    }
+  }
+  std::error_code error;
+  fs::rename(partial, folder, error);
+  return checked(folder, error);
+}
+
 // Writes to a temporary folder and renames it, so that a failure leaves no partial result.
 Result<void> create_folder(const fs::path& folder, const Files& files) {
   std::string partial = folder.string() + ".partial-XXXXXX";
   if (::mkdtemp(partial.data()) == nullptr) {
     return checked(folder, {errno, std::generic_category()});
   }
-  Result<void> written;
-  for (const auto& [name, text] : files) {
-    written = written ? create_file(partial, name, text) : written;
-  }
-  std::error_code error;
-  if (written) {
-    fs::rename(partial, folder, error);
-    written = checked(folder, error);
-  }
-  if (!written) {
+  Result<void> written = fill_and_rename(partial, files, folder);
+  if (std::error_code error; !written) {
     fs::remove_all(partial, error);
   }
   return written;
@@ -168,18 +171,24 @@ Result<std::string> change_directory(const std::string& name, const Change& chan
   if (is_kept_locked(lock)) {
     return failure(ErrorCode::refused, "another command is working on " + name);
   }
-  Result<void> done = finish_pending(cluster.path);
-  const Result<Files> before = done ? read_folder(cluster.path) : std::unexpected(done.error());
+  if (const auto finished = finish_pending(cluster.path); !finished) {
+    return std::unexpected(finished.error());
+  }
+  const Result<Files> before = read_folder(cluster.path);
   if (!before) {
     return std::unexpected(before.error());
   }
   cluster.files = *before;
-  const Result<std::string> said = change(cluster);
+  Result<std::string> said = change(cluster);
   if (said) {
-    done = create_folder(cluster.path + "/.pending", changed_files(*before, cluster.files));
-    done = done ? finish_pending(cluster.path) : done;
+    if (const auto staged = create_folder(cluster.path + "/.pending", changed_files(*before, cluster.files)); !staged) {
+      return std::unexpected(staged.error());
+    }
+    if (const auto finished = finish_pending(cluster.path); !finished) {
+      return std::unexpected(finished.error());
+    }
   }
-  return done ? said : std::unexpected(done.error());
+  return said;
 }
 
 }  // namespace quorate::cli::init

@@ -76,9 +76,8 @@ Result<void> prepare_authority(Files& files) {
 
 // Other authorities that the operator has added to a ca.pem stay. The one that issues comes first.
 Result<void> rotate_authority(Files& files, int step) {
-  Result<void> done = step == 1 ? prepare_authority(files) : Result<void>();
-  if (!done) {
-    return done;
+  if (auto prepared = step == 1 ? prepare_authority(files) : Result<void>(); !prepared) {
+    return prepared;
   }
   const std::string fresh = files["operator/rotation/authority.new"];
   std::vector<std::string> folders = hosts_in(files);
@@ -96,13 +95,17 @@ Result<void> rotate_authority(Files& files, int step) {
   if (step == 2) {
     files["operator/ca-key.pem"] = files["operator/rotation/authority.key"];
     for (const std::string& host : hosts_in(files)) {
-      done = done ? issue(files, Authority::Holder::host, host) : done;
+      if (auto issued = issue(files, Authority::Holder::host, host); !issued) {
+        return issued;
+      }
     }
     for (const std::string& name : names_between(files, "operator/clients/", ".pem")) {
-      done = done ? issue(files, Authority::Holder::client, name) : done;
+      if (auto issued = issue(files, Authority::Holder::client, name); !issued) {
+        return issued;
+      }
     }
   }
-  return done;
+  return {};
 }
 
 std::string_view duty_after(const std::string& what, int step) {

@@ -269,6 +269,17 @@ Result<void> remove_import_seal(const std::string& data_directory, const migrate
   return seal.remove();
 }
 
+Result<void> remove_seals(const std::string& data_directory, const migrate::ImportSeal& import_seal,
+                          migrate::ZooKeeperHost& host) {
+  if (auto removed = remove_import_seal(data_directory, import_seal); !removed) {
+    return removed;
+  }
+  if (auto unsealed = host.unseal(); !unsealed) {
+    return unsealed;
+  }
+  return host.forget_seal();
+}
+
 // Carries out `quorate migrate unseal` for files that have only the seal of an import.
 int unseal_import(const std::string& data_directory, const migrate::ImportSeal& seal, bool is_confirmed) {
   say("sealed by Quorate, which has imported these files and has served clients since");
@@ -380,9 +391,7 @@ int run_unseal(const Options& options) {
         "was changed");
     return 0;
   }
-  Result<void> unsealed = remove_import_seal(data, import_seal);
-  unsealed = unsealed ? host.unseal() : unsealed;
-  if (const Result<void> done = unsealed ? host.forget_seal() : unsealed; !done) {
+  if (const Result<void> done = remove_seals(data, import_seal, host); !done) {
     return fail("unseal", done.error());
   }
   say("next: do the same on the other ZooKeeper machines, and start ZooKeeper");

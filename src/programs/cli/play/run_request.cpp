@@ -162,13 +162,21 @@ Result<RunRequest> parse_run_request(std::string_view body) {
     return lab::invalid("the request must be a JSON object");
   }
   RunRequest request;
-  Result<void> read = read_scenario(json, request);
-  read = read ? read_setup(json, request.scenario.setup) : read;
-  read = read ? read_actions(json, request.actions) : read;
-  read = read ? read_shrink_target(json, request.shrink) : read;
+  if (const auto read = read_scenario(json, request); !read) {
+    return std::unexpected(read.error());
+  }
+  if (const auto read = read_setup(json, request.scenario.setup); !read) {
+    return std::unexpected(read.error());
+  }
+  if (const auto read = read_actions(json, request.actions); !read) {
+    return std::unexpected(read.error());
+  }
+  if (const auto read = read_shrink_target(json, request.shrink); !read) {
+    return std::unexpected(read.error());
+  }
   const auto until = request_number(json, "until", run_time_max);
-  if (!read || !until) {
-    return std::unexpected(read ? until.error() : read.error());
+  if (!until) {
+    return std::unexpected(until.error());
   }
   request.until = static_cast<lab::Time>(*until);
   auto setup = lab::complete_setup(*request.protocol, request.scenario.setup);

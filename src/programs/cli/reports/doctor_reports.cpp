@@ -256,11 +256,15 @@ Result<recovery::Invocation> read_invocation(const ReportOptions& options, const
 
 Result<Examination> examine(const ReportOptions& options, const server::Config* local) {
   Examination found;
-  Result<void> done = ask_servers(options, local, found);
-  for (const std::string& file : options.report_files) {
-    done = done ? add_reports_of_file(file, found.reports) : done;
+  if (const auto asked = ask_servers(options, local, found); !asked) {
+    return std::unexpected(asked.error());
   }
-  Result<recovery::Invocation> call = done ? read_invocation(options, found.reports) : std::unexpected(done.error());
+  for (const std::string& file : options.report_files) {
+    if (const auto added = add_reports_of_file(file, found.reports); !added) {
+      return std::unexpected(added.error());
+    }
+  }
+  Result<recovery::Invocation> call = read_invocation(options, found.reports);
   if (!call) {
     return std::unexpected(call.error());
   }

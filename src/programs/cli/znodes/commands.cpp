@@ -121,6 +121,16 @@ int run_connected(std::string_view name, Arguments& arguments, const Run& comman
   return result ? 0 : report_failure(name, with_outage(result.error(), target->client_options()));
 }
 
+zk::Result<void> run_on_backup(ReadingCommand command, const Arguments& arguments) {
+  if (auto checked = dump::check_path(arguments.path); !checked) {
+    return checked;
+  }
+  if (auto done = command(TreeSource(nullptr, arguments), arguments); !done) {
+    return done;
+  }
+  return flush_stdout();
+}
+
 }  // namespace
 
 int run_command(std::string_view name, Command command, Arguments arguments) {
@@ -133,9 +143,7 @@ int run_command(std::string_view name, ReadingCommand command, Arguments argumen
       return command(TreeSource(&client, found), found);
     });
   }
-  zk::Result<void> result = dump::check_path(arguments.path);
-  result = result ? command(TreeSource(nullptr, arguments), arguments) : result;
-  result = result ? flush_stdout() : result;
+  const zk::Result<void> result = run_on_backup(command, arguments);
   return result ? 0 : report_failure(name, result.error());
 }
 

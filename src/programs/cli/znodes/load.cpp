@@ -65,6 +65,13 @@ subtree::ImportOptions load_options_of(const Arguments& arguments) {
           .keeps_stats = arguments.keep_stats};
 }
 
+zk::Result<void> write_import(OperationRunner& runner, subtree::Import& import) {
+  if (auto prepared = runner.run<void>([&import](auto done) { import.prepare(std::move(done)); }); !prepared) {
+    return prepared;
+  }
+  return runner.run<void>([&import](auto done) { import.write(std::move(done)); });
+}
+
 }  // namespace
 
 void print_load_counts(std::string_view command, const std::string& path, bool as_json,
@@ -101,9 +108,9 @@ zk::Result<void> run_load(zk::Client& client, const Arguments& arguments) {
     return outcome_of(images);
   }
   subtree::Import import(runner.context(), std::move(images->znodes), load_options_of(arguments));
-  result = prepare();  // Prepare again, because reading the dump may have taken a long time.
-  result = result ? runner.run<void>([&import](auto done) { import.prepare(std::move(done)); }) : result;
-  result = result ? runner.run<void>([&import](auto done) { import.write(std::move(done)); }) : result;
+  // Prepare again, because reading the dump may have taken a long time.
+  const zk::Result<void> prepared = prepare();
+  result = prepared ? write_import(runner, import) : prepared;
   if (result) {
     print_load_counts("load", arguments.path, arguments.json, import.counts(), images->skipped_ephemerals);
   } else if (import.has_written() && arguments.keep_stats) {

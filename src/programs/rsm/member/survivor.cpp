@@ -53,9 +53,13 @@ quorate::Result<Rescued> write_rescued(const Settings& settings, const Maker& ma
   const auto write = [&](node::Node& node, const formats::SnapshotHeader& header) {
     return host::write_restored(content_format, directory.disk(), path, node, header, backup);
   };
-  quorate::Result<void> done = write_first_state(host, state, std::move(stored), cluster, write);
-  done = done ? write_claim(directory.disk(), path, settings.application) : done;
-  return done ? quorate::Result<Rescued>(rescued) : std::unexpected(done.error());
+  if (const auto written = write_first_state(host, state, std::move(stored), cluster, write); !written) {
+    return std::unexpected(written.error());
+  }
+  if (const auto claimed = write_claim(directory.disk(), path, settings.application); !claimed) {
+    return std::unexpected(claimed.error());
+  }
+  return rescued;
 }
 
 quorate::Result<storage::DataDirectory> inspect_survivor(const Settings& settings, storage::Disk& disk) {

@@ -123,7 +123,9 @@ void LogChecker::repeat() {
               : fmt::format("replies {} instead of {}", quote(again.reply()), quote(first.reply)));
     }
   }
-  failure_ = failure_ ? failure_ : wrong;
+  if (!failure_) {
+    failure_ = wrong;
+  }
 }
 
 std::string LogChecker::explain() const {

@@ -85,7 +85,9 @@ std::optional<std::string> Replay::apply(const Command& command) {
   try {
     wrong = step(command);
     // If an attached file has changed, report that instead, because it would explain any other difference.
-    wrong = wrong ? check_attachments().value_or(*wrong) : wrong;
+    if (wrong) {
+      wrong = check_attachments().value_or(*wrong);
+    }
   } catch (...) {
     wrong = "the state machine or a function of the test threw: " + describe_exception();
   }
@@ -130,9 +132,13 @@ std::optional<std::string> Replay::check_state() {
   if (host_.has_files() && commands_ > always_reloaded && commands_ % reload_interval != 0) {
     return std::nullopt;
   }
-  std::optional<std::string> wrong = check_attachments();
-  wrong = wrong ? wrong : check_view();
-  if (wrong = wrong ? wrong : reload([&reference](RecordWriter& out) { reference.save(out); }); wrong) {
+  if (auto wrong = check_attachments()) {
+    return wrong;
+  }
+  if (auto wrong = check_view()) {
+    return wrong;
+  }
+  if (auto wrong = reload([&reference](RecordWriter& out) { reference.save(out); })) {
     return wrong;
   }
   const std::string other = Appearance::of(*reloaded_->machine, subject_).difference_from(appearance_);

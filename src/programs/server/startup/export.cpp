@@ -36,6 +36,26 @@ Result<void> refuse_to_export(const storage::DataDirectory& directory, const sto
   return {};
 }
 
+Result<void> write_items(storage::File& file, const std::vector<tree::SnapshotItem>& items) {
+  std::uint64_t offset = 0;
+  const auto append = [&](ByteView bytes) { return file.write(std::exchange(offset, offset + bytes.size()), bytes); };
+  if (auto emptied = file.truncate(0); !emptied) {
+    return emptied;
+  }
+  if (auto written = migrate::write_snapshot(items, append); !written) {
+    return written;
+  }
+  return file.sync();
+}
+
+Result<void> move_to_folder(storage::Disk& disk, const std::string& path, const std::string& folder,
+                            const std::string& name) {
+  if (auto made = disk.make_directory(folder); !made) {
+    return made;
+  }
+  return disk.rename(path, folder + "/" + name);
+}
+
 // The file is written under a temporary name, and renamed when it is complete.
 Result<void> write_zookeeper_snapshot(storage::Disk& disk, const std::string& to, const std::string& name,
                                       const std::vector<tree::SnapshotItem>& items) {
@@ -44,19 +64,12 @@ Result<void> write_zookeeper_snapshot(storage::Disk& disk, const std::string& to
   if (!file) {
     return std::unexpected(file.error());
   }
-  std::uint64_t offset = 0;
-  const auto append = [&](ByteView bytes) {
-    return (*file)->write(std::exchange(offset, offset + bytes.size()), bytes);
-  };
-  Result<void> done = (*file)->truncate(0);
-  done = done ? migrate::write_snapshot(items, append) : done;
-  done = done ? (*file)->sync() : done;
-  done = done ? disk.make_directory(to + "/version-2") : done;
-  done = done ? disk.rename(unfinished, to + "/version-2/" + name) : done;
-  if (!done) {
+  const Result<void> written = write_items(**file, items);
+  if (auto moved = written ? move_to_folder(disk, unfinished, to + "/version-2", name) : written; !moved) {
     (void)disk.remove(unfinished);
+    return moved;
   }
-  return done ? disk.sync_directory(to + "/version-2") : done;
+  return disk.sync_directory(to + "/version-2");
 }
 
 }  // namespace
@@ -83,16 +96,20 @@ Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Pat
       with_tree(host::stored_log(*directory, paxos::Cluster{}, inspection->recovery), std::move(tree)),
       Prng(host::true_random()));
   const std::string name = fmt::format("snapshot.{:x}", raw(state.tree().last_zxid()));
-  Result<void> done = state.check_complete();
-  done = done ? disk.make_directory(to) : done;
-  done = done ? write_zookeeper_snapshot(disk, to, name, state.items()) : done;
-  if (done && !disk.exists(to + "/myid").value_or(true)) {
-    const auto written =
-        storage::write_whole_file(disk, to, "myid", fmt::format("{}\n", raw(directory->identity().node)));
-    done = written ? done : std::unexpected(written.error());
+  if (const auto complete = state.check_complete(); !complete) {
+    return std::unexpected(complete.error());
   }
-  if (!done) {
-    return std::unexpected(done.error());
+  if (const auto made = disk.make_directory(to); !made) {
+    return std::unexpected(made.error());
+  }
+  if (const auto written = write_zookeeper_snapshot(disk, to, name, state.items()); !written) {
+    return std::unexpected(written.error());
+  }
+  if (!disk.exists(to + "/myid").value_or(true)) {
+    const std::string myid = fmt::format("{}\n", raw(directory->identity().node));
+    if (const auto written = storage::write_whole_file(disk, to, "myid", myid); !written) {
+      return std::unexpected(written.error());
+    }
   }
   return fmt::format(
       "exported: {} znodes and {} sessions, as of entry {} of term {}, to {}/version-2/{}\n"

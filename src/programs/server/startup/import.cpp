@@ -185,18 +185,6 @@ Result<void> remove_staging(storage::Disk& disk, const std::string& data_directo
   return disk.sync_directory(data_directory);
 }
 
-Result<void> move_if_present(storage::Disk& disk, const std::string& directory, const std::string& aside,
-                             const std::string& name) {
-  const Result<bool> exists = disk.exists(directory + "/" + name);
-  if (!exists || !*exists) {
-    return exists ? Result<void>{} : std::unexpected(exists.error());
-  }
-  Result<void> done = disk.make_directory(directory + aside);
-  done = done ? disk.rename(directory + "/" + name, directory + aside + "/" + name) : done;
-  done = done ? disk.sync_directory(directory + aside) : done;
-  return done ? disk.sync_directory(directory) : done;
-}
-
 // The identity file is moved first, so that no server can start from half-moved data after a crash.
 Result<void> set_quorate_data_aside(const Config& config, storage::Disk& disk, const ImportOptions& options) {
   const storage::Paths paths = paths_of(config);
@@ -207,7 +195,8 @@ Result<void> set_quorate_data_aside(const Config& config, storage::Disk& disk, c
   }
   for (const std::string name :
        {"identity", "log", "snapshots", "founding", "diverged", forming_name, migrate::record_name}) {
-    if (Result<void> moved = move_if_present(disk, name == "log" ? paths.log : paths.data, aside, name); !moved) {
+    const std::string& directory = name == "log" ? paths.log : paths.data;
+    if (Result<void> moved = storage::move_if_present(disk, directory, directory + aside, name); !moved) {
       return moved;
     }
   }
@@ -411,12 +400,21 @@ class Importer {
     }
     options_.progress("writing Quorate's snapshot");
     const std::string record_path = config_.data_directory + "/" + migrate::record_name;
-    Result<void> done = options_.replaces ? set_quorate_data_aside(config_, disk_, options_) : Result<void>{};
-    done = done && disk_.exists(record_path).value_or(true) ? disk_.remove(record_path) : done;
-    done = done ? remove_staging(disk_, config_.data_directory) : done;
+    if (auto moved = options_.replaces ? set_quorate_data_aside(config_, disk_, options_) : Result<void>{}; !moved) {
+      return moved;
+    }
+    if (auto removed = disk_.exists(record_path).value_or(true) ? disk_.remove(record_path) : Result<void>{};
+        !removed) {
+      return removed;
+    }
+    if (auto removed = remove_staging(disk_, config_.data_directory); !removed) {
+      return removed;
+    }
     const Zxid base = migrate::zxid_base_after(loaded_, source_.accepted_epoch);
-    done = done ? write_staged_snapshot(config_, disk_, record_, loaded_, base) : done;
-    return done ? migrate::write_record(disk_, config_.data_directory, record_) : done;
+    if (auto written = write_staged_snapshot(config_, disk_, record_, loaded_, base); !written) {
+      return written;
+    }
+    return migrate::write_record(disk_, config_.data_directory, record_);
   }
 
   const Config& config_;
@@ -549,17 +547,23 @@ Result<storage::DataDirectory> open_for_import(const Config& config, storage::Di
 Result<void> conclude_import(storage::DataDirectory& directory, const migrate::ImportRecord& record) {
   storage::Disk& disk = directory.disk();
   const std::string& data = directory.paths().data;
-  Result<void> done;
   if (record.is_origin()) {
     if (record.copy.voters.size() > 1) {
-      const auto marked = storage::write_whole_file(disk, data, forming_name, "");
-      done = marked ? done : std::unexpected(marked.error());
+      if (const auto marked = storage::write_whole_file(disk, data, forming_name, ""); !marked) {
+        return std::unexpected(marked.error());
+      }
     }
-    done = done ? directory.join_cluster(record.copy.cluster.high, record.copy.cluster.low) : done;
-    done = done ? disk.rename(data + staging_name + imported_snapshot, data + imported_snapshot) : done;
-    done = done ? disk.sync_directory(directory.snapshot_directory()) : done;
+    if (auto joined = directory.join_cluster(record.copy.cluster.high, record.copy.cluster.low); !joined) {
+      return joined;
+    }
+    if (auto moved = disk.rename(data + staging_name + imported_snapshot, data + imported_snapshot); !moved) {
+      return moved;
+    }
+    if (auto synced = disk.sync_directory(directory.snapshot_directory()); !synced) {
+      return synced;
+    }
   }
-  return done ? remove_staging(disk, data) : done;
+  return remove_staging(disk, data);
 }
 
 bool goes_on_forming(const Config& config, const storage::DataDirectory& directory, bool is_sole_voter) {
@@ -578,9 +582,7 @@ void end_forming(const storage::DataDirectory& directory) {
   if (!directory.disk().exists(path).value_or(true)) {
     return;
   }
-  Result<void> done = directory.disk().remove(path);
-  done = done ? directory.disk().sync_directory(directory.paths().data) : done;
-  if (!done) {
+  if (const auto done = storage::remove_durably(directory.disk(), path); !done) {
     log_warning(fmt::format("cannot remove {}: {}", path, done.error().message));
   }
 }

@@ -1,5 +1,7 @@
 #include "replicated_log/host/startup/empty_guard.hpp"
 
+#include "replicated_log/storage/whole_file.hpp"
+
 namespace quorate::host {
 
 namespace {
@@ -22,14 +24,14 @@ bool may_be_empty(const ClusterOptions& cluster, storage::Disk& disk, const stor
 
 Result<void> remove_initialize_file(const storage::DataDirectory& directory) {
   storage::Disk& disk = directory.disk();
-  Result<void> done;
   for (const std::string& folder : {directory.paths().data, directory.paths().log}) {
-    if (done && has_initialize_file(disk, folder)) {
-      done = disk.remove(folder + "/initialize");
-      done = done ? disk.sync_directory(folder) : done;
+    if (has_initialize_file(disk, folder)) {
+      if (auto removed = storage::remove_durably(disk, folder + "/initialize"); !removed) {
+        return removed;
+      }
     }
   }
-  return done;
+  return {};
 }
 
 }  // namespace quorate::host

@@ -176,9 +176,13 @@ Started<void> StartDriver::find_cluster() {
 }
 
 Started<void> StartDriver::finish_restore() {
-  Started<void> done = begin_writing();
-  done = done ? host::finish_restore(options_, *directory_, inspection_.bootstrap, environment_) : done;
-  return done ? adopt(inspect_as(options_, *directory_)) : done;
+  if (auto begun = begin_writing(); !begun) {
+    return begun;
+  }
+  if (auto finished = host::finish_restore(options_, *directory_, inspection_.bootstrap, environment_); !finished) {
+    return finished;
+  }
+  return adopt(inspect_as(options_, *directory_));
 }
 
 Started<void> StartDriver::leave_cluster() {
@@ -288,10 +292,13 @@ Started<void> StartDriver::open_log(storage::Plan plan) {
   if (Started<void> begun = begin_writing(); !begun) {
     return begun;
   }
-  Result<void> tidied = remove_initialize_file(*directory_);
-  tidied = tidied ? departure_.discard_restore() : tidied;
-  const Result<bool> awaits_voters =
-      tidied ? must_await_voters(options_, *directory_, inspection_.configuration) : std::unexpected(tidied.error());
+  if (const auto removed = remove_initialize_file(*directory_); !removed) {
+    return failed(removed.error());
+  }
+  if (const auto discarded = departure_.discard_restore(); !discarded) {
+    return failed(discarded.error());
+  }
+  const Result<bool> awaits_voters = must_await_voters(options_, *directory_, inspection_.configuration);
   if (!awaits_voters) {
     return failed(awaits_voters.error());
   }

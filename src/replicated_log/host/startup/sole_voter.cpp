@@ -45,8 +45,7 @@ Result<bool> must_await_voters(const StartOptions& options, const storage::DataD
     return written ? Result<bool>(false) : std::unexpected(written.error());
   }
   if (is_marked) {
-    Result<void> removed = disk.remove(path);
-    if (removed = removed ? disk.sync_directory(data) : removed; !removed) {
+    if (const auto removed = storage::remove_durably(disk, path); !removed) {
       return std::unexpected(removed.error());
     }
   }

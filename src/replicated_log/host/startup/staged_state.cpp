@@ -35,22 +35,31 @@ Result<void> StagedState::install(storage::DataDirectory& directory, Replaces re
   }
   const storage::Identity& identity = (*staged)->identity();
   const Result<bool> exists = directory.read_or_infer_identity(identity.node);
-  Result<void> done = exists ? disk_.sync_directory(path_) : std::unexpected(exists.error());
+  if (auto synced = exists ? disk_.sync_directory(path_) : std::unexpected(exists.error()); !synced) {
+    return synced;
+  }
   // An earlier departure must not be announced as the origin of this data.
-  done = done && replaces == Replaces::anything ? remove_departure(disk_, parent_) : done;
+  if (auto removed = replaces == Replaces::anything ? remove_departure(disk_, parent_) : Result<void>(); !removed) {
+    return removed;
+  }
   const auto is_installed = [&] { return directory.identity().incarnation_high == identity.incarnation_high; };
   // After a crash, the old identity file may be gone and the new one not yet written.
-  if (done && !*exists) {
-    done = directory.create(identity);
-  } else if (done && !is_installed() &&
-             (replaces == Replaces::anything ||
-              directory.identity().cluster_high == (*state)->restore.backup->source.high)) {
-    done = directory.begin_anew(identity, /*drops_mark=*/false, storage::Aside::everything);
+  if (!*exists) {
+    if (auto created = directory.create(identity); !created) {
+      return created;
+    }
+  } else if (!is_installed() && (replaces == Replaces::anything ||
+                                 directory.identity().cluster_high == (*state)->restore.backup->source.high)) {
+    if (auto begun = directory.begin_anew(identity, /*drops_mark=*/false, storage::Aside::everything); !begun) {
+      return begun;
+    }
   }
-  if (done && is_installed() && directory.identity().starts == 0) {
-    done = move_in(directory, **staged, **state);
+  if (is_installed() && directory.identity().starts == 0) {
+    if (auto moved = move_in(directory, **staged, **state); !moved) {
+      return moved;
+    }
   }
-  return done ? discard() : done;
+  return discard();
 }
 
 Result<void> StagedState::move_in(const storage::DataDirectory& directory, const storage::DataDirectory& staged,
@@ -70,16 +79,25 @@ Result<void> StagedState::move_in(const storage::DataDirectory& directory, const
     }
   }
   const Result<std::optional<Origin>> origin = read_origin(disk_, path_);
-  Result<void> done = origin ? disk_.sync_directory(directory.snapshot_directory()) : std::unexpected(origin.error());
-  done = done && *origin ? write_origin(disk_, parent_, **origin) : done;
-  return done ? storage::write_founding(directory, state) : done;
+  if (auto synced = origin ? disk_.sync_directory(directory.snapshot_directory()) : std::unexpected(origin.error());
+      !synced) {
+    return synced;
+  }
+  if (auto written = *origin ? write_origin(disk_, parent_, **origin) : Result<void>(); !written) {
+    return written;
+  }
+  return storage::write_founding(directory, state);
 }
 
 // The bootstrap record is removed first, because its presence means that the staged directory is complete.
 Result<void> StagedState::clear() {
-  Result<void> done = storage::remove_files(disk_, path_, "founding");
-  done = done ? storage::remove_files(disk_, path_ + "/snapshots") : done;
-  return done ? storage::remove_files(disk_, path_) : done;
+  if (auto removed = storage::remove_files(disk_, path_, "founding"); !removed) {
+    return removed;
+  }
+  if (auto removed = storage::remove_files(disk_, path_ + "/snapshots"); !removed) {
+    return removed;
+  }
+  return storage::remove_files(disk_, path_);
 }
 
 Result<void> StagedState::discard() {
@@ -87,9 +105,10 @@ Result<void> StagedState::discard() {
   if (!exists || !*exists) {
     return exists ? Result<void>() : std::unexpected(exists.error());
   }
-  Result<void> done = clear();
-  done = done ? disk_.remove(path_) : done;
-  return done ? disk_.sync_directory(parent_) : done;
+  if (auto cleared = clear(); !cleared) {
+    return cleared;
+  }
+  return storage::remove_durably(disk_, path_);
 }
 
 }  // namespace quorate::host

@@ -43,15 +43,20 @@ void FileScan::list(std::vector<BadFile>& found) {
   snapshots_ = std::move(files).value_or(std::vector<SnapshotFile>{});
 }
 
-std::uint64_t FileScan::step_snapshot(std::vector<BadFile>& found) {
-  const SnapshotFile& file = snapshots_->back();
-  Result<std::uint64_t> bytes = 0;
+Result<std::uint64_t> FileScan::read_snapshot(const SnapshotFile& file) {
   if (!snapshot_) {
     Result<SnapshotScan> opened = scan_snapshot(directory_, file, true);
-    snapshot_ = opened ? std::move(*opened) : SnapshotScan();
-    bytes = opened ? bytes : std::unexpected(opened.error());
+    if (!opened) {
+      return std::unexpected(opened.error());
+    }
+    snapshot_ = std::move(*opened);
   }
-  bytes = bytes ? snapshot_() : bytes;
+  return snapshot_();
+}
+
+std::uint64_t FileScan::step_snapshot(std::vector<BadFile>& found) {
+  const SnapshotFile& file = snapshots_->back();
+  const Result<std::uint64_t> bytes = read_snapshot(file);
   if (bytes && *bytes > 0) {
     return *bytes;
   }

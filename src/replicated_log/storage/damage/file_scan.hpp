@@ -53,6 +53,7 @@ class FileScan {
   };
 
   void list(std::vector<BadFile>& found);
+  Result<std::uint64_t> read_snapshot(const SnapshotFile& file);
   std::uint64_t step_snapshot(std::vector<BadFile>& found);
   [[nodiscard]] Result<OpenSegment> open_segment(std::uint64_t sequence, std::size_t chunk_bytes) const;
   std::uint64_t step_attachment();

@@ -73,10 +73,16 @@ std::string describe_truncation(const LogContents& log) {
 
 Result<void> quarantine_snapshot(const DataDirectory& directory, const std::string& path, const std::string& folder) {
   Disk& disk = directory.disk();
-  Result<void> done = disk.make_directory(folder);
-  done = done ? move_file(disk, path, folder + "/" + name_of_path(path)) : done;
-  done = done ? disk.sync_directory(folder) : done;
-  return done ? disk.sync_directory(directory.snapshot_directory()) : done;
+  if (auto made = disk.make_directory(folder); !made) {
+    return made;
+  }
+  if (auto moved = move_file(disk, path, folder + "/" + name_of_path(path)); !moved) {
+    return moved;
+  }
+  if (auto synced = disk.sync_directory(folder); !synced) {
+    return synced;
+  }
+  return disk.sync_directory(directory.snapshot_directory());
 }
 
 }  // namespace
@@ -108,16 +114,21 @@ Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, co
     report.text += describe_truncation(before->recovery.log);
     return report;
   }
-  Result<void> done = act ? directory->begin_start(before->recovery.starts) : Result<void>();
+  if (const auto begun = act ? directory->begin_start(before->recovery.starts) : Result<void>(); !begun) {
+    return std::unexpected(begun.error());
+  }
   for (const Damage& damage : before->recovery.damage) {
     if (damage.kind == Damage::Kind::bad_snapshot) {
       report.text += fmt::format("moved to {}: {}, which is corrupt\n", report.quarantine, damage.file);
-      done = done && act ? quarantine_snapshot(*directory, damage.file, report.quarantine) : done;
+      if (const auto moved = act ? quarantine_snapshot(*directory, damage.file, report.quarantine) : Result<void>();
+          !moved) {
+        return std::unexpected(moved.error());
+      }
     }
   }
   report.done = act;
   report.text += "lost: nothing\n";
-  return done ? Result<RepairReport>(std::move(report)) : std::unexpected(done.error());
+  return report;
 }
 
 }  // namespace quorate::storage

@@ -15,11 +15,6 @@
 #include "support/base/text.hpp"
 
 namespace quorate::storage {
-namespace {
-
-constexpr const char* identity_name = "identity";
-
-}  // namespace
 
 DataDirectory::DataDirectory(const formats::ContentFormat& format, Disk& disk, Paths paths)
     : format_(&format), disk_(&disk), paths_(std::move(paths)) {
@@ -67,14 +62,15 @@ Result<DataDirectory> DataDirectory::inspect(const formats::ContentFormat& forma
     return std::unexpected(exists.error());
   }
   // Locking creates a file, which must not happen in a directory that was named by mistake.
-  Result<void> done = *exists ? directory.lock() : directory.check_empty();
-  if (done && !*exists) {
+  if (const auto checked = *exists ? directory.lock() : directory.check_empty(); !checked) {
+    return std::unexpected(checked.error());
+  }
+  if (!*exists) {
     return failure(ErrorCode::not_found, fmt::format("{} is not a Quorate data directory: it has no file \"identity\"",
                                                      directory.paths_.data));
   }
-  done = done ? directory.load() : done;
-  if (!done) {
-    return std::unexpected(done.error());
+  if (const auto loaded = directory.load(); !loaded) {
+    return std::unexpected(loaded.error());
   }
   return directory;
 }
@@ -262,7 +258,8 @@ Result<void> DataDirectory::create(const Identity& fresh) {
   is_copy_ = false;
   has_begun_start_ = false;
 
-  auto file = write_whole_file(*disk_, paths_.data, identity_name, encode_slot(slot_) + std::string(slot_bytes, '\0'));
+  auto file =
+      write_whole_file(*disk_, paths_.data, identity_file_name, encode_slot(slot_) + std::string(slot_bytes, '\0'));
   if (!file) {
     return std::unexpected(file.error());
   }
@@ -288,13 +285,13 @@ Result<void> DataDirectory::trade_backup_for_cluster(std::uint64_t high, std::ui
   if (!names) {
     return std::unexpected(names.error());
   }
-  Result<void> done;
   for (const std::string& name : *names) {
-    done = done ? disk_->remove(snapshot_directory() + "/" + name) : done;
+    if (auto removed = disk_->remove(snapshot_directory() + "/" + name); !removed) {
+      return removed;
+    }
   }
-  done = done ? disk_->sync_directory(snapshot_directory()) : done;
-  if (!done) {
-    return done;
+  if (auto synced = disk_->sync_directory(snapshot_directory()); !synced) {
+    return synced;
   }
   slot_.identity.cluster_high = high;
   slot_.identity.cluster_low = low;
@@ -394,7 +391,7 @@ Result<void> DataDirectory::begin_start(std::uint64_t starts_seen, std::uint64_t
 
 Result<void> DataDirectory::replace_identity_file() {
   slot_.birth = is_doubted_copy() ? slot_.birth : 0;  // The new file's creation time is not known yet.
-  auto own = write_whole_file(*disk_, paths_.data, identity_name, encode_slot(slot_) + encode_slot(slot_));
+  auto own = write_whole_file(*disk_, paths_.data, identity_file_name, encode_slot(slot_) + encode_slot(slot_));
   if (!own) {
     return std::unexpected(own.error());
   }
@@ -426,7 +423,9 @@ Result<void> DataDirectory::write_slot() {
 // Use this for a change that must survive damage to either slot.
 Result<void> DataDirectory::write_both_slots() {
   Result<void> written = write_slot();
-  written = written ? write_slot() : written;
+  if (written) {
+    written = write_slot();
+  }
   are_slots_equal_ = written.has_value();
   return written;
 }
@@ -564,9 +563,13 @@ Result<std::optional<std::string>> DataDirectory::scrub_identity() {
   if (!fault) {
     return fault;
   }
-  Result<void> mended = replace_identity_file();
-  mended = mended ? write_both_slots() : mended;
-  return mended ? Result<std::optional<std::string>>(identity_path() + ": " + *fault) : std::unexpected(mended.error());
+  if (const auto replaced = replace_identity_file(); !replaced) {
+    return std::unexpected(replaced.error());
+  }
+  if (const auto written = write_both_slots(); !written) {
+    return std::unexpected(written.error());
+  }
+  return identity_path() + ": " + *fault;
 }
 
 Result<void> DataDirectory::remove_leftovers() {

@@ -22,6 +22,7 @@
 
 namespace quorate::storage {
 
+inline constexpr const char* identity_file_name = "identity";
 // With this file in the data directory, the operator says that a copy is as new as its original.
 inline constexpr const char* trust_file_name = "trust-copy";
 

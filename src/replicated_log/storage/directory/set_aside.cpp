@@ -16,8 +16,6 @@ namespace quorate::storage {
 
 namespace {
 
-constexpr const char* identity_file_name = "identity";
-
 struct Move {
   std::string from;
   std::string to;
@@ -143,15 +141,18 @@ Result<void> vacate(const DataDirectory& directory, const Paths& aside, Aside wh
   if (what == Aside::everything || !is_superseded(directory, aside)) {
     return quarantine_aside(directory);
   }
-  Result<void> done;
   for (const std::string& folder : {aside.log + "/log", aside.log + "/salvage", aside.data + "/snapshots",
                                     aside.data + "/salvage", aside.data + "/history"}) {
-    done = done ? remove_files(disk, folder) : done;
+    if (auto removed = remove_files(disk, folder); !removed) {
+      return removed;
+    }
   }
   for (const char* const name : {"founding", lineage_file_name, identity_file_name}) {
-    done = done ? remove_files(disk, aside.data, name) : done;
+    if (auto removed = remove_files(disk, aside.data, name); !removed) {
+      return removed;
+    }
   }
-  return done;
+  return {};
 }
 
 }  // namespace

@@ -68,7 +68,9 @@ Result<void> SpareJob::recycle() {
   std::vector<Spare> emptied;
   Result<void> done = remove_released(emptied);
   for (Spare& each : emptied) {
-    done = done ? recycle_spare(*directory, each) : done;
+    if (done) {
+      done = recycle_spare(*directory, each);
+    }
     if (done) {
       made.push_back(std::move(each));
     } else {

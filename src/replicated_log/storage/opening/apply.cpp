@@ -34,17 +34,21 @@ std::vector<std::string> encode_records(std::span<const raft::Entry> entries) {
 // Deletes the files of an earlier repair from `folder`, so that a failing disk does not fill up with copies.
 Result<void> empty_folder(const DataDirectory& directory, const std::string& folder) {
   Disk& disk = directory.disk();
-  Result<void> done = disk.make_directory(folder);
-  const Result<std::vector<std::string>> names = done ? disk.list(folder) : std::unexpected(done.error());
+  if (auto made = disk.make_directory(folder); !made) {
+    return made;
+  }
+  const Result<std::vector<std::string>> names = disk.list(folder);
   if (!names) {
     return std::unexpected(names.error());
   }
   for (const std::string& name : *names) {
     const bool is_own = name.ends_with(".log") || name.ends_with(".snapshot") || name.ends_with(".install") ||
                         name.starts_with("accept-loss-");
-    done = done && is_own ? disk.remove(fmt::format("{}/{}", folder, name)) : done;
+    if (auto removed = is_own ? disk.remove(fmt::format("{}/{}", folder, name)) : Result<void>(); !removed) {
+      return removed;
+    }
   }
-  return done ? disk.sync_directory(folder) : done;
+  return disk.sync_directory(folder);
 }
 
 // Durably moves the files into `folder`. They must all be in the same directory.
@@ -52,22 +56,32 @@ Result<void> move_into(Disk& disk, const std::vector<std::string>& paths, const 
   if (paths.empty()) {
     return {};
   }
-  Result<void> done = disk.make_directory(folder);
-  for (const std::string& path : paths) {
-    done = done ? move_file(disk, path, folder + path.substr(path.rfind('/'))) : done;
+  if (auto made = disk.make_directory(folder); !made) {
+    return made;
   }
-  done = done ? disk.sync_directory(folder) : done;
-  return done ? disk.sync_directory(paths.front().substr(0, paths.front().rfind('/'))) : done;
+  for (const std::string& path : paths) {
+    if (auto moved = move_file(disk, path, folder + path.substr(path.rfind('/'))); !moved) {
+      return moved;
+    }
+  }
+  if (auto synced = disk.sync_directory(folder); !synced) {
+    return synced;
+  }
+  return disk.sync_directory(paths.front().substr(0, paths.front().rfind('/')));
 }
 
 // Moves the loaded snapshot back from the folder `salvage`. An earlier start had taken it for damaged.
 Result<void> return_snapshot(DataDirectory& directory, Recovery& recovery) {
   Disk& disk = directory.disk();
   const std::string path = snapshot_path(directory, recovery.snapshot->index);
-  Result<void> done = move_file(disk, std::exchange(recovery.snapshot->path, path), path);
-  done = done ? disk.sync_directory(directory.snapshot_directory()) : done;
   std::erase_if(recovery.damage, [&path](const Damage& damage) { return damage.file == path; });
-  return done ? disk.sync_directory(directory.salvaged_snapshot_directory()) : done;
+  if (auto moved = move_file(disk, std::exchange(recovery.snapshot->path, path), path); !moved) {
+    return moved;
+  }
+  if (auto synced = disk.sync_directory(directory.snapshot_directory()); !synced) {
+    return synced;
+  }
+  return disk.sync_directory(directory.salvaged_snapshot_directory());
 }
 
 // Sets the loss's ceiling to the old log's exact last entry, which an earlier start could not read.
@@ -82,15 +96,17 @@ void make_exact(LogCut& cut, raft::LogId ceiling) {
 // Records a new loss, or updates an earlier one. A doubt about a torn write is recorded first, because after
 // the cut no start sees that write again.
 Result<void> record_loss(DataDirectory& directory, const Plan& plan, const LogCut& cut) {
-  Result<void> done;
   if (!directory.loss()) {
-    done = empty_folder(directory, directory.salvaged_snapshot_directory());
-    done = done ? empty_folder(directory, directory.salvage_directory()) : done;
+    for (const std::string& folder : {directory.salvaged_snapshot_directory(), directory.salvage_directory()}) {
+      if (auto emptied = empty_folder(directory, folder); !emptied) {
+        return emptied;
+      }
+    }
   }
-  if (done && plan.is_in_doubt) {
-    done = directory.record_doubt(true);
+  if (auto recorded = plan.is_in_doubt ? directory.record_doubt(true) : Result<void>(); !recorded) {
+    return recorded;
   }
-  return done ? directory.record_loss(cut.loss, cut.hard_state) : done;
+  return directory.record_loss(cut.loss, cut.hard_state);
 }
 
 // Makes Wal::open() write all intact entries to a new segment, which restarts the log.

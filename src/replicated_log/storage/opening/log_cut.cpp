@@ -91,13 +91,14 @@ Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Rec
   }
   const std::uint64_t newest = std::max(directory.newest_segment(), sequences->empty() ? 0 : sequences->back());
   Salvage salvage(directory, log.mark, raft::unknown_index);
-  Result<void> read;
   for (const std::uint64_t sequence : *sequences) {
-    if (read && sequence >= log.first_segment && sequence < newest) {
-      read = salvage.read(directory.log_directory(), sequence);
+    if (sequence >= log.first_segment && sequence < newest) {
+      if (const auto read = salvage.read(directory.log_directory(), sequence); !read) {
+        return std::unexpected(read.error());
+      }
     }
   }
-  if (read = read ? salvage.read(directory.log_directory(), newest) : read; !read) {
+  if (const auto read = salvage.read(directory.log_directory(), newest); !read) {
     return std::unexpected(read.error());
   }
   const std::optional<raft::LogId> apparent = find_last(log.mark, salvage.end(), newest);

@@ -71,17 +71,19 @@ Result<LogContents> LogReader::read() {
   contents_.has_unreadable = segments_.has_unreadable();
   // A segment of a later start shows that the identity file is an older copy, so its mark is out of date.
   contents_.mark = segments_.starts() <= directory_.identity().starts ? directory_.mark() : std::nullopt;
-  Result<void> done;
   if (const std::optional<std::size_t> start = segments_.first_needed(snapshot_)) {
-    done = options_.everything ? read_older(*start) : done;
-    done = done ? read_needed(*start) : done;
+    if (const auto older = options_.everything ? read_older(*start) : Result<void>(); !older) {
+      return std::unexpected(older.error());
+    }
+    if (const auto needed = read_needed(*start); !needed) {
+      return std::unexpected(needed.error());
+    }
   } else {
     note_absent_log();
     continue_after_snapshot();
   }
-  done = done ? read_cut_off() : done;
-  if (!done) {
-    return std::unexpected(done.error());
+  if (const auto rest = read_cut_off(); !rest) {
+    return std::unexpected(rest.error());
   }
   conclude();
   return std::move(contents_);

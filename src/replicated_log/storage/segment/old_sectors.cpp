@@ -8,6 +8,7 @@
 #include "replicated_log/formats/disk/log_format.hpp"
 #include "replicated_log/formats/packing.hpp"
 #include "replicated_log/storage/disk_error.hpp"
+#include "replicated_log/storage/whole_file.hpp"
 #include "support/base/checksum.hpp"
 
 namespace quorate::storage {
@@ -41,10 +42,10 @@ bool read_piece(File& file, std::uint64_t offset, std::uint64_t end, std::string
 Result<void> write_table(File& file, std::uint64_t bytes, std::string table) {
   const std::size_t first = table_offset(0, std::min(piece_bytes, bytes));
   table.append(table_end);
-  Result<void> done = file.write(bytes + first, ByteView(table).substr(first));
-  done = done ? file.sync() : done;
-  done = done ? file.write(bytes, ByteView(table).substr(0, first)) : done;
-  return done ? file.sync() : done;
+  if (auto written = write_durably(file, bytes + first, ByteView(table).substr(first)); !written) {
+    return written;
+  }
+  return write_durably(file, bytes, ByteView(table).substr(0, first));
 }
 
 }  // namespace

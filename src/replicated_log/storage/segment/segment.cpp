@@ -64,6 +64,19 @@ Result<void> name_segment(DataDirectory& directory, const Spare& spare, const Ne
   return {};
 }
 
+Result<void> fill_with_zeros(File& file, std::uint64_t bytes) {
+  std::string beginning(std::min<std::uint64_t>(bytes, zeros_unsynced_max), '\0');
+  const bool is_blank = file.read(0, beginning) && beginning.find_first_not_of('\0') == std::string::npos;
+  // The table of old sectors is cut off first, so that a half-cleared file cannot be mistaken for a recycled one.
+  if (auto cut = file.size().value_or(0) > bytes ? file.truncate(bytes) : Result<void>{}; !cut || is_blank) {
+    return cut;
+  }
+  if (auto written = write_zeros(file, beginning.size(), bytes - beginning.size()); !written) {
+    return written;
+  }
+  return write_zeros(file, 0, beginning.size());
+}
+
 }  // namespace
 
 std::string segment_path(const DataDirectory& directory, std::uint64_t sequence) {
@@ -141,14 +154,7 @@ Result<void> clear_spare(DataDirectory& directory, const Spare& spare) {
   if (!file) {
     return file.error().code == ErrorCode::not_found ? Result<void>{} : std::unexpected(file.error());
   }
-  std::string beginning(std::min<std::uint64_t>(spare.bytes, zeros_unsynced_max), '\0');
-  const bool is_blank = (*file)->read(0, beginning) && beginning.find_first_not_of('\0') == std::string::npos;
-  // The table of old sectors is cut off first, so that a half-cleared file cannot be mistaken for a recycled one.
-  Result<void> done = (*file)->size().value_or(0) > spare.bytes ? (*file)->truncate(spare.bytes) : Result<void>{};
-  if (!is_blank) {
-    done = done ? write_zeros(**file, beginning.size(), spare.bytes - beginning.size()) : done;
-    done = done ? write_zeros(**file, 0, beginning.size()) : done;
-  }
+  Result<void> done = fill_with_zeros(**file, spare.bytes);
   (*file)->forget_contents();
   return done;
 }

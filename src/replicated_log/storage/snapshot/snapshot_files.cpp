@@ -379,8 +379,8 @@ Result<void> let_sink_pull(SnapshotReader&& verified, const formats::SnapshotSin
     }
     return wave->blocks.empty() ? std::string() : formats::open_block(wave->blocks[position++]);
   };
-  Result<void> done = reader->rewind();
-  done = done ? sink.pull({.next_block = next_block, .files = reader->attached_files()}) : done;
+  const Result<void> rewound = reader->rewind();
+  Result<void> done = rewound ? sink.pull({.next_block = next_block, .files = reader->attached_files()}) : rewound;
   reader->leave_directory();
   return done;
 }
@@ -393,15 +393,25 @@ Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const
   if (sink.reset) {
     sink.reset();
   }
-  Result<void> done = deliver_all(*reader, file, sink, executor);
-  while (done && sink.repeats && sink.repeats()) {
-    done = reader->rewind();
-    done = done ? deliver_all(*reader, file, sink, executor) : done;
+  if (const auto delivered = deliver_all(*reader, file, sink, executor); !delivered) {
+    return std::unexpected(delivered.error());
   }
-  done = done ? verify_attachments(*reader, sink) : done;
+  while (sink.repeats && sink.repeats()) {
+    if (const auto rewound = reader->rewind(); !rewound) {
+      return std::unexpected(rewound.error());
+    }
+    if (const auto delivered = deliver_all(*reader, file, sink, executor); !delivered) {
+      return std::unexpected(delivered.error());
+    }
+  }
+  if (const auto verified = verify_attachments(*reader, sink); !verified) {
+    return std::unexpected(verified.error());
+  }
   formats::SnapshotHeader header = reader->header();
-  done = done && sink.pull ? let_sink_pull(std::move(*reader), sink) : done;
-  return done ? Result<formats::SnapshotHeader>(std::move(header)) : std::unexpected(done.error());
+  if (const auto pulled = sink.pull ? let_sink_pull(std::move(*reader), sink) : Result<void>(); !pulled) {
+    return std::unexpected(pulled.error());
+  }
+  return header;
 }
 
 Result<std::vector<SnapshotFile>> list_files(DataDirectory& directory, const std::string& folder,

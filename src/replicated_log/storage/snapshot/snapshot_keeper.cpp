@@ -95,9 +95,9 @@ Result<Purged> SnapshotKeeper::purge(std::size_t retain) {
       purged.bytes -= std::min(purged.bytes, file.bytes);
     }
   }
-  Result<void> done =
+  const Result<void> synced =
       surplus.empty() ? Result<void>() : directory_->disk().sync_directory(directory_->snapshot_directory());
-  if (done = done ? directory_->attachments().sweep(*directory_) : done; !done) {
+  if (const Result<void> done = synced ? directory_->attachments().sweep(*directory_) : synced; !done) {
     // A deleted snapshot directory is not a disk failure, and the next snapshot creates it again.
     failed_sync_ = failed_sync_ || (done.error().code != ErrorCode::not_found && !is_environmental(done.error()));
     return std::unexpected(done.error());

@@ -67,7 +67,9 @@ class AttachmentIntake {
     stored_ += piece_.size();
     piece_.clear();
     const bool is_whole = stored_ == listed.bytes;
-    done = done && (is_whole || stored_ % unsynced_bytes_max == 0) ? file_->sync() : done;
+    if (done && (is_whole || stored_ % unsynced_bytes_max == 0)) {
+      done = file_->sync();
+    }
     if (!done || !is_whole) {
       return done;
     }
@@ -301,16 +303,19 @@ Result<void> SnapshotReceiver::store(std::uint64_t offset, ByteView bytes) {
   const std::uint64_t end = offset + bytes.size();
   const std::uint64_t from = std::clamp(file_start_, offset, end);
   const std::uint64_t to = std::clamp(file_end_, offset, end);
-  Result<void> done;
   if (from < to) {
-    done = file_->write(from - file_start_, bytes.substr(from - offset, to - from));
     unsynced_ += to - from;
+    if (auto written = file_->write(from - file_start_, bytes.substr(from - offset, to - from)); !written) {
+      return written;
+    }
   }
-  if (done && hold_ && end >= file_end_) {
-    done = intake_ ? done : begin_attachments();
-    done = done ? intake_->add(bytes.substr(to - offset)) : done;
+  if (!hold_ || end < file_end_) {
+    return {};
   }
-  return done;
+  if (auto begun = intake_ ? Result<void>() : begin_attachments(); !begun) {
+    return begun;
+  }
+  return intake_->add(bytes.substr(to - offset));
 }
 
 Result<void> SnapshotReceiver::begin_attachments() {
@@ -375,11 +380,14 @@ Result<formats::SnapshotHeader> SnapshotReceiver::check(const raft::SnapshotId& 
   if (is_foreign(*header, directory_->identity())) {
     return failure(ErrorCode::invalid, "the snapshot belongs to another cluster");
   }
-  Result<void> synced = file_->sync();
-  // The attachments' names must be durable before the snapshot is renamed.
-  synced = synced && intake_ ? directory_->disk().sync_directory(directory_->snapshot_directory()) : synced;
-  if (!synced) {
+  if (const auto synced = file_->sync(); !synced) {
     return failure(ErrorCode::io, synced.error().message);
+  }
+  // The attachments' names must be durable before the snapshot is renamed.
+  if (intake_) {
+    if (const auto synced = directory_->disk().sync_directory(directory_->snapshot_directory()); !synced) {
+      return failure(ErrorCode::io, synced.error().message);
+    }
   }
   return header;
 }

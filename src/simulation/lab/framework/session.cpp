@@ -119,10 +119,15 @@ Result<bool> Session::take_step(Time limit, bool stops_at_end) {
   if (is_finished()) {
     return stops_at_end ? Result<bool>(false) : run_event(limit);
   }
-  auto done = run_line(scenario_.lines[next_line_++]);
+  const auto ran = run_line(scenario_.lines[next_line_++]);
   ++position_;
-  done = done ? update_wait() : done;
-  return done ? Result<bool>(true) : std::unexpected(done.error());
+  if (!ran) {
+    return std::unexpected(ran.error());
+  }
+  if (const auto updated = update_wait(); !updated) {
+    return std::unexpected(updated.error());
+  }
+  return true;
 }
 
 Result<bool> Session::run_event(Time limit) {

@@ -46,12 +46,13 @@ bool Restrictions::add(Client& client, Prng& prng) {
   std::optional<std::int64_t> zxid = 0;
   for (const tree::AccessChange& change :
        is_granted ? std::vector<tree::AccessChange>{{grant, true}} : ways[prng.below(ways.size())]) {
-    zxid = zxid ? client.change_access(change) : zxid;
+    zxid = client.change_access(change);
+    if (!zxid) {
+      return false;
+    }
   }
-  if (zxid) {
-    all_.push_back({.name = name, .zxid = *zxid});
-  }
-  return zxid.has_value();
+  all_.push_back({.name = name, .zxid = *zxid});
+  return true;
 }
 
 void Restrictions::read(std::string_view text) {

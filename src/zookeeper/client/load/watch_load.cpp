@@ -67,7 +67,9 @@ Result<void> WatchLoad::gather(bool are_events, MonoTime since) {
         const std::int64_t latency_us = elapsed_us(since, net::monotonic_now());
         while (fleet_.connection(position).next(incoming)) {
           // Keep draining after a failure, because a connection must be empty before the next read.
-          outcome = outcome ? take(incoming, are_events, latency_us) : outcome;
+          if (outcome) {
+            outcome = take(incoming, are_events, latency_us);
+          }
         }
       }
       if (outcome && !fleet_.is_open(position)) {

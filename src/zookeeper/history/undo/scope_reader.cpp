@@ -106,24 +106,27 @@ zk::Result<void> ScopeReader::add(const std::string& path, bool is_recursive, zk
 
 zk::Result<void> ScopeReader::read(std::int64_t now) {
   now_ = now;
-  zk::Result<void> result;
   for (const std::string& top : scope_.tops()) {
     areas_[top] = true;
-    result = result ? add(top, /*is_recursive=*/true, {scope_.to + 1}, scope_.moved_to.empty()) : result;
+    if (auto added = add(top, /*is_recursive=*/true, {scope_.to + 1}, scope_.moved_to.empty()); !added) {
+      return added;
+    }
   }
-  if (result && narrowed_at_) {
+  if (narrowed_at_) {
     const Areas whole = std::exchange(areas_, selected_areas());
     for (const auto& [path, is_recursive] : areas_) {
-      result = result ? add(path, is_recursive, *narrowed_at_, /*may_narrow=*/false) : result;
+      if (auto added = add(path, is_recursive, *narrowed_at_, /*may_narrow=*/false); !added) {
+        return added;
+      }
     }
     if (areas_ == whole) {
       narrowed_at_.reset();
     }
   }
-  has_exclusion_ = result && has_hidden_ && std::ranges::any_of(scope_.tops(), [this](const std::string& top) {
+  has_exclusion_ = has_hidden_ && std::ranges::any_of(scope_.tops(), [this](const std::string& top) {
                      return may_have_exclusion(top);
                    });
-  return result ? read_ancestors() : result;
+  return read_ancestors();
 }
 
 void ScopeReader::note_session(const zk::Change& change) {

@@ -25,13 +25,21 @@ zk::Result<void> UndoSearch::run(std::int64_t now) {
   }
   const zk::Result<UndoScope> narrowed =
       request_.action ? scope_of_action(source_.pages, stated, *request_.action, now) : stated;
-  zk::Result<void> result =
-      narrowed ? reader_.emplace(source_.pages, *narrowed, limits_).read(now) : std::unexpected(narrowed.error());
-  if (result && !reader_->sessions().empty()) {
-    result = sessions_.find_viewpoint(scope().path, reader_->sessions().begin()->second.first);
+  if (!narrowed) {
+    return std::unexpected(narrowed.error());
   }
-  result = result ? make_plan() : result;
-  zk::Result<Surroundings> around = result ? find_surroundings(*reader_, sessions_) : std::unexpected(result.error());
+  if (auto read = reader_.emplace(source_.pages, *narrowed, limits_).read(now); !read) {
+    return read;
+  }
+  if (!reader_->sessions().empty()) {
+    if (auto found = sessions_.find_viewpoint(scope().path, reader_->sessions().begin()->second.first); !found) {
+      return found;
+    }
+  }
+  if (auto planned = make_plan(); !planned) {
+    return planned;
+  }
+  zk::Result<Surroundings> around = find_surroundings(*reader_, sessions_);
   if (!around) {
     return std::unexpected(around.error());
   }

@@ -90,7 +90,9 @@ class QuorumConnection {
       }
       token = exchange_bytes(empty_bytes, static_cast<std::size_t>(std::max(length, 0)));
       // With Kerberos, this side has finished before ZooKeeper gives its verdict.
-      token = token && !login.is_complete() ? login.step(*token) : token;
+      if (token && !login.is_complete()) {
+        token = login.step(*token);
+      }
       if (status == 1 && token && login.is_complete()) {
         return {};
       }
@@ -234,10 +236,10 @@ Error run_link(const LinkRequest& request, const QuorumAccess& access, const std
         return outcome;
       }
       QuorumConnection connection(access, is_cancelled);
-      Result<void> opened = connection.open(address, server.host, *tls);
+      const Result<void> opened = connection.open(address, server.host, *tls);
       // A missing ticket matters only for the server that leads.
-      opened = opened ? connection.log_in(login) : opened;
-      const Error end = opened ? connection.observe(request, name, tell_noting) : opened.error();
+      const Result<void> admitted = opened ? connection.log_in(login) : opened;
+      const Error end = admitted ? connection.observe(request, name, tell_noting) : admitted.error();
       if (end.code != ErrorCode::not_found) {
         outcome = {.code = end.code, .message = fmt::format("{}: {}", name, end.message)};
       }

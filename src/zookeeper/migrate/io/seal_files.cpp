@@ -98,8 +98,8 @@ Result<void> seal_directory(const std::string& directory, const Seal& seal) {
 Result<void> try_exchange(const std::string& directory) {
   const std::string first = trace_path(directory) + "-test1";
   const std::string second = trace_path(directory) + "-test2";
-  Result<void> outcome = write_seal_file(first, "1");
-  outcome = outcome ? write_seal_file(second, "2") : outcome;
+  const Result<void> written = write_seal_file(first, "1");
+  Result<void> outcome = written ? write_seal_file(second, "2") : written;
   if (outcome && ::renameat2(AT_FDCWD, first.c_str(), AT_FDCWD, second.c_str(), RENAME_EXCHANGE) != 0) {
     outcome = cannot("exchange two files (RENAME_EXCHANGE) in", directory);
     outcome.error().message += "; a seal needs that, so move dataDir to a local file system, or use quorate import";

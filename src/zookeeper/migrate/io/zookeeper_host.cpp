@@ -173,14 +173,20 @@ bool ZooKeeperHost::needs_log_seal() const {
 }
 
 Result<void> ZooKeeperHost::rehearse() {
-  Result<void> outcome = check_stop();
-  outcome = outcome && needs_log_seal() ? check_log_directory(log_directory_) : outcome;
-  outcome = outcome ? check_layout() : outcome;
-  if (outcome && !can_exchange_) {
-    outcome = try_exchange(directory_);
-    can_exchange_ = outcome.has_value();
+  if (auto checked = check_stop(); !checked) {
+    return checked;
   }
-  return outcome && options_.check_more ? options_.check_more() : outcome;
+  if (auto checked = needs_log_seal() ? check_log_directory(log_directory_) : Result<void>(); !checked) {
+    return checked;
+  }
+  if (auto checked = check_layout(); !checked) {
+    return checked;
+  }
+  if (auto exchanged = can_exchange_ ? Result<void>() : try_exchange(directory_); !exchanged) {
+    return exchanged;
+  }
+  can_exchange_ = true;
+  return options_.check_more ? options_.check_more() : Result<void>();
 }
 
 bool ZooKeeperHost::is_alive() {
@@ -285,12 +291,14 @@ Result<void> ZooKeeperHost::seal(const Seal& seal) {
 }
 
 Result<void> ZooKeeperHost::unseal() {
-  Result<void> unsealed = unseal_log_directory(log_directory_);
-  unsealed = unsealed ? unseal_directory(directory_) : unsealed;
-  if (unsealed) {
-    options_.say(fmt::format("removed the seal from {}", directory_));
+  if (auto unsealed = unseal_log_directory(log_directory_); !unsealed) {
+    return unsealed;
   }
-  return unsealed;
+  if (auto unsealed = unseal_directory(directory_); !unsealed) {
+    return unsealed;
+  }
+  options_.say(fmt::format("removed the seal from {}", directory_));
+  return {};
 }
 
 Result<void> ZooKeeperHost::forget_seal() {

@@ -257,10 +257,11 @@ Result<Sealer::Next> Sealer::await_start() {
     return Next::report;
   } else if (done) {
     done = host_.check_absence();
-    done = done ? failure(ErrorCode::refused,
-                          "its seal is removed, but ZooKeeper has not come back: start it there. With Debian's "
-                          "package, the --start-command must be systemctl restart zookeeper")
-                : done;
+    if (done) {
+      done = failure(ErrorCode::refused,
+                     "its seal is removed, but ZooKeeper has not come back: start it there. With Debian's "
+                     "package, the --start-command must be systemctl restart zookeeper");
+    }
   }
   report_.aftermath = done ? Aftermath::starting : Aftermath::down;
   return done ? Result<Next>(Next::step) : std::unexpected(done.error());

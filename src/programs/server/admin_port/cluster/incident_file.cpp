@@ -5,6 +5,7 @@
 
 #include "programs/server/process/logging.hpp"
 #include "replicated_log/storage/disk_error.hpp"
+#include "replicated_log/storage/whole_file.hpp"
 
 namespace quorate::server {
 
@@ -15,8 +16,8 @@ void IncidentFile::start(std::move_only_function<Result<void>()> job) {
   ++jobs_;
   worker_.post([this, run = std::move(job)]() mutable {
     // If dataDir was moved or mounted over, the file at its path is not this server's.
-    Result<void> done = directory_.check_in_place();
-    done = done ? run() : done;
+    const Result<void> placed = directory_.check_in_place();
+    const Result<void> done = placed ? run() : placed;
     has_failed_ = !done;
     if (!done && !std::exchange(has_warned_, true)) {
       log_warning("cannot keep the record of incidents, so a restart may lose leader changes and outages: " +
@@ -68,9 +69,8 @@ Result<void> IncidentFile::replace(const std::string& bytes) const {
     (void)disk.remove(temporary);
   }
   const auto file = disk.open(temporary, storage::Disk::Open::create_new);
-  Result<void> done = file ? (*file)->write(0, bytes) : std::unexpected(file.error());
-  done = done ? (*file)->sync() : done;
-  done = done ? disk.rename(temporary, path_) : done;
+  const Result<void> written = file ? storage::write_durably(**file, 0, bytes) : std::unexpected(file.error());
+  Result<void> done = written ? disk.rename(temporary, path_) : written;
   if (!done) {
     (void)disk.remove(temporary);  // The log may need the space.
   }
