@@ -170,9 +170,6 @@ std::string digest_algorithm_of(const up::Layout& layout) {
 Result<void> write_files(up::Layout& layout, const std::string& directory) {
   const std::optional<up::Access> former = up::read_access(directory);
   up::Access access{.servers = up::connection_string(layout), .auth = former ? former->auth : up::new_auth()};
-  for (const up::Place& place : layout.servers) {
-    append_item(access.admin_ports, fmt::format("127.0.0.1:{}", place.admin_port), ",");
-  }
   layout.super_digest = replica::digest_id(access.auth, digest_algorithm_of(layout));
   if (auto provided = up::provide_secret(layout, directory); !provided) {
     return provided;

@@ -84,8 +84,8 @@ Result<std::string> fetch_history(AdminPort& port, storage::File& file) {
   const Result<std::uint64_t> bytes = download_into(port, "backup_history", file);
   // An unknown command gets a short answer with status 200.
   if (!bytes || *bytes < empty_archive_bytes) {
-    return failure(ErrorCode::refused, "the history was not saved: " +
-                                           (bytes ? "the server runs an older release" : bytes.error().message));
+    return failure(ErrorCode::refused,
+                   "the history was not saved: " + (bytes ? "the server does not offer it" : bytes.error().message));
   }
   return *bytes == empty_archive_bytes ? "nothing, because that server has no history"
                                        : fmt::format("the history, {} bytes", *bytes);

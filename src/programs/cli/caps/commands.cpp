@@ -137,9 +137,8 @@ reports::Json fetch_holds(ConnectionOptions connection) {
   constexpr std::int32_t wait_ms_max = 3000;
   connection.connect_timeout_ms = std::min(connection.connect_timeout_ms, wait_ms_max);
   const auto answer = reports::ask_any_admin("limit", connection, {.route = "traffic?limit=1", .key = "total"});
-  if (!answer || !answer->json.contains("held")) {
-    report("limit", "cannot tell whom the caps are holding: " +
-                        (answer ? "the server runs an older release" : answer.error().message));
+  if (!answer) {
+    report("limit", "cannot tell whom the caps are holding: " + answer.error().message);
     return {};
   }
   if (const std::string missing = reports::text_at(answer->json, "unreachable"); !missing.empty()) {
