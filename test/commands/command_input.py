@@ -23,8 +23,7 @@ HEAD = DUMP[:DUMP.index("\n")].encode()
 def as_saved(text):
     """The bytes of `text` from Notepad, PowerShell and other editors."""
     windows = text.replace("\n", "\r\n")
-    return [windows.encode(), windows.encode("utf-8-sig"), windows.encode("utf-16"), windows.encode("utf-16-le"),
-            ("\ufeff" + text).encode("utf-16-be")]
+    return [windows.encode(), windows.encode("utf-8-sig"), windows.encode("utf-16"), ("\ufeff" + text).encode("utf-16-be")]
 
 
 def limit_resources():
@@ -73,7 +72,8 @@ def text_files_in_every_encoding(site):
         wanted = site.run(command, text.encode(), code)
         for content in as_saved(text):
             same(site.run(command, content, code), wanted, f"{command} with {content!r}")
-        site.refuses("UTF-32", command, text.encode("utf-32"))
+        for encoding in ("utf-16-le", "utf-32"):
+            site.refuses("NUL bytes", command, text.encode(encoding))
 
 
 def values_stay_bytes(site):
@@ -90,7 +90,7 @@ def input_has_limits(site):
         site.refuses("larger than", command, size=2 << 30)
         if "FILE" in command:
             site.refuses("not text", command.replace("FILE", "/dev/zero"))
-    site.refuses("longer than 4 MiB", "shell", size=2 << 30)
+    site.refuses("longer than 4 MiB", "shell", b"x" * (5 << 20))
     site.refuses("expected an object", "load /a", HEAD + b"0," * 20_000_000)
     site.refuses("too many values", "load /a", HEAD + b'{"acl":[' + b"0," * 20_000_000)
     site.refuses("not the output", "load /a", b"[" * 20_000_000)

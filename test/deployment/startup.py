@@ -148,12 +148,13 @@ def foreign_files(options, _home):
 
 def encodings(options, home):
     text = f"dataDir={home}\r\nclientPort=2181\r\n" + "".join(f"server.{n}=host{n}:2888:3888\r\n" for n in (0, 7, 9))
-    for encoding in ("utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"):
+    for encoding in ("utf-8-sig", "utf-16"):
         (home / "zoo.cfg").write_bytes(text.encode(encoding))
         (home / "myid").write_bytes("7\r\n".encode(encoding))
         same(in_effect(run(options, "check-config", home / "zoo.cfg"), "myid"), "7", f"myid in {encoding}")
-    (home / "zoo.cfg").write_bytes(text.encode("utf-32"))
-    check("UTF-32" in run(options, "check-config", home / "zoo.cfg", code=INVALID), "the encoding is named")
+    for encoding in ("utf-16-le", "utf-16-be", "utf-32"):
+        (home / "zoo.cfg").write_bytes(text.encode(encoding))
+        check("NUL bytes" in run(options, "check-config", home / "zoo.cfg", code=INVALID), f"the cause with {encoding}")
     (home / "zoo.cfg").write_text(text + "".join(f"unknownKey{n}=1\n" for n in range(140000)))
     check("139900 more" in run(options, "check-config", home / "zoo.cfg"), "warnings are capped")
 

@@ -102,7 +102,7 @@ def guards(server, client):
         answer = web.get(server.admin_port, target, web.SUPER, method)
         same((answer.status, answer.headers["Allow"]), (405, allowed), f"{method} {target}")
     for body, words in (('{"path": "/a",\n}', "line 2, column 1"), ('{"path": "/ü"}'.encode("latin-1"), "not UTF-8"),
-                        ("{}".encode("utf-16"), "UTF-16")):
+                        ("{}".encode("utf-16"), "not UTF-8")):
         check(words in root(server).send("POST", "znode/set", body)["message"], f"the fault of {body} is not named")
     check("not UTF-8" in root(server).get("znode", path=b"/\xfc")["message"], "a path in Latin-1")
     create(client, "/guarded", b"old")

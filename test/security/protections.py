@@ -133,13 +133,13 @@ def secure_ports_demand_their_certificates(options, home):
 
 
 def files_in_any_encoding(options, home):
-    for encoding in ("utf-8-sig", "utf-16", "utf-16-be", "utf-32"):
+    for encoding, is_read in (("utf-8-sig", True), ("utf-16", True), ("utf-16-be", False), ("utf-32", False)):
         (home / "zoo.cfg").write_text(site(home, encoding) + "sessionRequireClientSASLAuth=true\n")
         code, said = run(options, "check-config", home / "zoo.cfg")
-        check(code == INVALID and "UTF-32" in said if encoding == "utf-32" else code == 0, f"{encoding}: {said}")
+        check(code == 0 if is_read else code == INVALID and "NUL bytes" in said, f"{encoding}: {said}")
     (home / "zoo.cfg").write_bytes(site(home).encode() + "audit.enable=true\r\n".encode("utf-16-le"))
     code, said = run(options, "check-config", home / "zoo.cfg")
-    check(code == INVALID and "UTF-16" in said, f"a line that PowerShell has appended: {said}")
+    check(code == INVALID and "NUL bytes" in said, f"a line that PowerShell has appended: {said}")
 
 
 def store_passwords_in_any_encoding(options, home):

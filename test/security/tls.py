@@ -305,7 +305,7 @@ def files_as_editors_save_them(site):
         return pathlib.Path(path).read_text()
 
     revoked = site.ca.issue("withdrawn")
-    for encoding in ("utf-8-sig", "utf-16", "utf-16-be"):
+    for encoding in ("utf-8-sig", "utf-16"):
         trust = saved("trust.pem", site.ca.revocation_list([revoked]) + text_of(site.ca.pem), encoding)
         password = saved("password", PASSWORD + "\n", encoding)
         key_store = saved("key.pem", text_of(site.own.key_store("encrypted.pem")), encoding)
@@ -318,7 +318,7 @@ def files_as_editors_save_them(site):
     for key, text in (("location", text_of(site.own.pem)), ("passwordPath", PASSWORD)):
         said = site.check_config({"secureClientPort": servers.free_port(), "ssl.keyStore.location": site.own.pem,
                                   f"ssl.keyStore.{key}": saved(key, text, "utf-32")}, 2)
-        check("UTF-32" in said, said)
+        check("NUL bytes" in said, said)
 
 
 def what_cannot_be_honoured_stops_the_start(site):

@@ -2,12 +2,12 @@
 # What the image's scripts and the Helm chart need to know about a server's files.
 
 # Prints the file $1 in UTF-8, with line feeds and without byte order marks. As in the server, UTF-16 is recognized by
-# its mark, or by a first character that is ASCII.
+# its mark.
 print_text() {
   local decode=(cat)
   case $(od -An -N2 -tx1 -- "$1") in
-    ' ff fe' | ' '??' 00') decode=(iconv -f UTF-16LE -t UTF-8) ;;
-    ' fe ff' | ' 00 '??) decode=(iconv -f UTF-16BE -t UTF-8) ;;
+    ' ff fe') decode=(iconv -f UTF-16LE -t UTF-8) ;;
+    ' fe ff') decode=(iconv -f UTF-16BE -t UTF-8) ;;
   esac
   "${decode[@]}" <"$1" | LC_ALL=C sed 's/^\xef\xbb\xbf//; s/\r$//; s/\r/\n/g'
 }

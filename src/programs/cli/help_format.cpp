@@ -16,21 +16,6 @@ namespace {
 constexpr std::size_t line_columns = 80;
 constexpr std::size_t description_column = 30;  // CLI11's default.
 
-void append_wrapped(std::string& out, std::string_view line) {
-  const std::size_t indent = line.starts_with("  ") ? description_column : 0;
-  std::size_t margin = 0;
-  while (margin + line.size() > line_columns) {
-    const std::size_t space = line.rfind(' ', line_columns - margin);
-    if (space == std::string_view::npos || margin + space <= indent) {
-      break;  // The description has no space at which to break the line.
-    }
-    out.append(line.substr(0, space)).append("\n").append(indent, ' ');
-    line.remove_prefix(space + 1);
-    margin = indent;
-  }
-  out.append(line).append("\n");
-}
-
 bool is_connection_group(std::string_view group) {
   return group == connection_flag_group || group == tls_flag_group || group == sasl_flag_group;
 }
@@ -56,7 +41,8 @@ std::string without_double_gaps(std::string text) {
 std::string wrap_help(std::string_view text) {
   std::string wrapped;
   while (!text.empty()) {
-    append_wrapped(wrapped, take_field(text, '\n'));
+    const std::string_view line = take_field(text, '\n');
+    wrapped += wrap_line(line, line_columns, line.starts_with("  ") ? description_column : 0);
   }
   return wrapped;
 }

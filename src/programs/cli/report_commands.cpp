@@ -9,9 +9,9 @@
 #include "programs/cli/config_flags.hpp"
 #include "programs/cli/connect/flags.hpp"
 #include "programs/cli/reports/commands.hpp"
+#include "support/base/display/shell_word.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/admin/cluster/leader_history.hpp"
-#include "zookeeper/recovery/shell_word.hpp"
 
 namespace quorate::cli {
 
@@ -139,8 +139,7 @@ std::string doctor_command_of(const CLI::App& command) {
     const std::string name = option->get_name();
     for (const std::string& value : std::ranges::count(left_out, name) > 0 ? CLI::results_t() : option->results()) {
       const bool is_secret = name == "--auth" || name.ends_with("password");
-      line += " " + name +
-              (option->get_expected_max() == 0 ? "" : " " + (is_secret ? "SECRET" : recovery::shell_word(value)));
+      line += " " + name + (option->get_expected_max() == 0 ? "" : " " + (is_secret ? "SECRET" : shell_word(value)));
     }
   }
   return line;

@@ -27,8 +27,8 @@
 #include "programs/server/secrets/super_digests.hpp"
 #include "programs/server/server.hpp"
 #include "replicated_log/storage/posix_disk.hpp"
+#include "support/base/display/shell_word.hpp"
 #include "support/base/text.hpp"
-#include "zookeeper/recovery/shell_word.hpp"
 
 namespace quorate::cli {
 
@@ -95,7 +95,7 @@ std::string pointer_to_doctor(const server::Config& config, const server::StartF
   using enum server::ExitCode;
   const bool is_about_data = failure.code == data_directory || failure.code == damaged_data || failure.code == diverged;
   return is_about_data && !config.file.empty()
-             ? " (for the next step, run: quorate doctor --config " + recovery::shell_word(config.file) + ")"
+             ? " (for the next step, run: quorate doctor --config " + shell_word(config.file) + ")"
              : "";
 }
 

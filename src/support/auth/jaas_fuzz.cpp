@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const Result<auth::JaasFile> file = auth::parse_jaas(text, {{"user.home", "/home/bob"}});
   ensure(file || file.error().message.starts_with("line ") || !decode_text(text),
          "an error names its line or the encoding");
-  if (text.contains("${") || text.contains('\0')) {  // Zero bytes may be taken for UTF-16.
+  if (text.contains("${") || text.contains('\0')) {  // A file with a NUL is refused.
     return 0;
   }
   std::string quoted;

@@ -322,10 +322,9 @@ Result<StoreItems> items_of(std::string_view bytes, const std::string& password,
   if (is_jks(bytes)) {
     return items_of_jks(bytes, password, use);
   }
-  using namespace std::string_view_literals;
-  // PowerShell's `>>` produces such a mix.
-  if (bytes.contains("-----BEGIN ") && bytes.contains("-\0B\0E\0G\0I\0N"sv)) {
-    return unusable_store("is partly UTF-8 and partly UTF-16; save all of it as UTF-8");
+  // PEM that is appended to a file in UTF-16 would be skipped, although it may revoke a certificate.
+  if (bytes.contains("-----BEGIN ") && bytes.contains('\0')) {
+    return unusable_store("holds both PEM text and NUL bytes; save all of it as UTF-8");
   }
   const Result<std::string> text = decode_text(bytes);
   constexpr char der_sequence = 0x30;  // The first byte of a PKCS12 file, which is binary and contains UTF-16 names.

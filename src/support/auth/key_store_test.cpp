@@ -54,13 +54,13 @@ TEST(key_store, pem_files_may_be_joined_and_indented) {
 
 TEST(key_store, an_item_in_another_encoding_is_not_skipped) {
   const std::string one = load_trust_store(sample_store("trust.jks")).value();
-  std::string wide;
+  std::string wide = "\xFF\xFE";
   for (const char c : one) {
     wide.append({c, '\0'});
   }
   EXPECT_EQ(decode_trust_store(wide, "").value(), one);
-  EXPECT_THAT(store_error(decode_trust_store(one + wide, "")), HasSubstr("partly UTF-16"));
-  EXPECT_THAT(store_error(decode_trust_store(wide + one, "")), HasSubstr("partly UTF-16"));
+  EXPECT_THAT(store_error(decode_trust_store(one + wide, "")), HasSubstr("NUL bytes"));
+  EXPECT_THAT(store_error(decode_trust_store(wide + one, "")), HasSubstr("NUL bytes"));
 }
 
 TEST(key_store, the_number_of_keys_is_limited) {

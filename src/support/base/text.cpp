@@ -65,6 +65,23 @@ void append_item(std::string& list, std::string_view item, std::string_view sepa
   list.append(list.empty() ? "" : separator).append(item);
 }
 
+std::string wrap_line(std::string_view line, std::size_t columns, std::size_t indent) {
+  std::string lines;
+  for (std::size_t margin = 0; margin + line.size() > columns; margin = indent) {
+    const std::size_t room = columns - std::min(margin, columns);
+    std::size_t space = line.rfind(' ', room);
+    if (space == std::string_view::npos || margin + space <= indent) {
+      space = line.find(' ', std::max(room, indent - margin + 1));
+    }
+    if (space == std::string_view::npos) {
+      break;
+    }
+    lines.append(line.substr(0, space)).append("\n").append(indent, ' ');
+    line.remove_prefix(space + 1);
+  }
+  return lines.append(line).append("\n");
+}
+
 std::string lower(std::string_view text) {
   return with_case(text, 'A', 'a');
 }

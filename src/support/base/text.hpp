@@ -37,6 +37,10 @@ std::string_view take_field(std::string_view& rest, char separator);
 // Appends `item`, after a separator unless the list is still empty.
 void append_item(std::string& list, std::string_view item, std::string_view separator = ", ");
 
+// Breaks `line` at spaces into lines of at most `columns` bytes, each with a line feed. The first `indent` bytes are
+// not broken, and later lines begin with as many spaces. A word that is too long stays whole.
+[[nodiscard]] std::string wrap_line(std::string_view line, std::size_t columns, std::size_t indent);
+
 [[nodiscard]] std::string lower(std::string_view text);
 [[nodiscard]] std::string upper(std::string_view text);
 

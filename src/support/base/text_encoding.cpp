@@ -1,68 +1,11 @@
 #include "support/base/text_encoding.hpp"
 
-#include <algorithm>
 #include <cstddef>
+#include <cwchar>
+#include <locale>
+#include <utility>
 
 namespace quorate {
-
-namespace {
-
-bool is_visible_ascii(char c) {
-  return c >= ' ' && c <= '~';
-}
-
-// Whether ASCII characters alternate with zero bytes somewhere, as they do in UTF-16.
-bool has_utf16_part(std::string_view text) {
-  for (std::size_t at = text.find('\0'); at != std::string_view::npos && at + 5 < text.size();
-       at = text.find('\0', at + 1)) {
-    if (is_visible_ascii(text[at + 1]) && text[at + 2] == '\0' && is_visible_ascii(text[at + 3]) &&
-        text[at + 4] == '\0' && is_visible_ascii(text[at + 5])) {
-      return true;
-    }
-  }
-  return false;
-}
-
-// Detects an ASCII line such as key=value that was appended to a UTF-16 file. Decoding alone would not report such a
-// line, because pairs of ASCII bytes are valid UTF-16, mostly Chinese characters.
-bool starts_with_ascii_line(std::string_view bytes) {
-  const std::string_view line(bytes.begin(), std::ranges::find_if_not(bytes, is_visible_ascii));
-  return line.size() >= 12 && line.contains('=');
-}
-
-Result<std::string> decode_utf16(std::string_view bytes, bool is_little_endian) {
-  const auto malformed = [] {
-    return failure(ErrorCode::invalid, "the file starts as UTF-16 but is not valid UTF-16; save it as UTF-8");
-  };
-  if (bytes.size() % 2 != 0) {
-    return malformed();
-  }
-  const auto unit_at = [&](std::size_t at) {
-    const auto high = static_cast<unsigned char>(bytes[is_little_endian ? at + 1 : at]);
-    const auto low = static_cast<unsigned char>(bytes[is_little_endian ? at : at + 1]);
-    return char32_t{high} * 256 + low;
-  };
-  std::string text;
-  for (std::size_t at = 0; at < bytes.size(); at += 2) {
-    char32_t code = unit_at(at);
-    // Two ASCII bytes that end in a newline: a line was appended in another encoding, and would be lost silently.
-    const bool is_appended = at + 2 == bytes.size() && bytes[at] != '\0' && bytes[at + 1] == '\n';
-    if (is_appended || (text.ends_with('\n') && starts_with_ascii_line(bytes.substr(at)))) {
-      return malformed();
-    }
-    if (code >= 0xD800 && code <= 0xDFFF) {
-      at += 2;
-      if (code >= 0xDC00 || at == bytes.size() || unit_at(at) < 0xDC00 || unit_at(at) > 0xDFFF) {
-        return malformed();
-      }
-      code = 0x10000 + ((code - 0xD800) << 10U) + (unit_at(at) - 0xDC00);
-    }
-    append_utf8(text, code);
-  }
-  return text;
-}
-
-}  // namespace
 
 void append_utf8(std::string& out, char32_t code) {
   if (code < 0x80) {
@@ -76,31 +19,74 @@ void append_utf8(std::string& out, char32_t code) {
   }
 }
 
-Result<std::string> decode_text(std::string_view bytes) {
-  using namespace std::string_view_literals;
-  const bool is_unmarked_utf32 =
-      bytes.size() >= 4 && bytes.substr(1, 2) == "\0\0"sv && (bytes[0] == '\0') != (bytes[3] == '\0');
-  if (bytes.starts_with("\xFF\xFE\0\0"sv) || bytes.starts_with("\0\0\xFE\xFF"sv) || is_unmarked_utf32) {
-    return failure(ErrorCode::invalid, "the file is encoded as UTF-32; save it as UTF-8");
+Result<std::string> TextDecoder::decode(std::string_view bytes, bool is_last) {
+  held_ += bytes;
+  if (encoding_ == Encoding::unknown) {
+    const bool may_become_mark =
+        held_.size() < byte_order_mark.size() && (held_.empty() || static_cast<unsigned char>(held_[0]) >= 0xEF);
+    if (may_become_mark && !is_last) {
+      return std::string();
+    }
+    if (held_.starts_with("\xFF\xFE") || held_.starts_with("\xFE\xFF")) {
+      encoding_ = held_[0] == '\xFF' ? Encoding::utf16_little : Encoding::utf16_big;
+      held_.erase(0, 2);
+    } else {
+      encoding_ = Encoding::utf8;
+      held_.erase(0, held_.starts_with(byte_order_mark) ? byte_order_mark.size() : 0);
+    }
   }
-  Result<std::string> text = std::string(bytes);
-  if (bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF")) {
-    text = decode_utf16(bytes, bytes[0] == '\xFF');
-  } else if (bytes.size() >= 2 && (bytes[0] == '\0') != (bytes[1] == '\0')) {
-    text = decode_utf16(bytes, bytes[1] == '\0');
+  Result<std::string> piece = encoding_ == Encoding::utf8 ? std::exchange(held_, {}) : take_utf16(is_last);
+  if (piece && piece->contains('\0')) {
+    return failure(
+        ErrorCode::invalid,
+        "the file holds NUL bytes, so it is not text in UTF-8, or in UTF-16 with a byte order mark; save it as UTF-8");
   }
-  if (!text) {
-    return text;
+  if (!piece || line_ends_ == LineEnds::as_saved || (!has_carriage_return_ && !piece->contains('\r'))) {
+    return piece;
   }
-  if (has_utf16_part(*text)) {  // Such as a line that PowerShell's >> has appended.
-    return failure(ErrorCode::invalid, "a part of the file is encoded as UTF-16; save all of it as UTF-8");
+  std::string text;
+  for (const char character : *piece) {
+    if (std::exchange(has_carriage_return_, character == '\r') && character != '\n') {
+      text += '\r';
+    }
+    if (!has_carriage_return_) {
+      text += character;
+    }
   }
-  std::string_view rest = *text;
-  while (rest.starts_with(byte_order_mark)) {  // A conversion may have added a second one.
-    rest.remove_prefix(byte_order_mark.size());
-  }
-  text->erase(0, text->size() - rest.size());
   return text;
+}
+
+Result<std::string> TextDecoder::take_utf16(bool is_last) {
+  std::u16string units;
+  for (std::size_t at = 0; at + 1 < held_.size(); at += 2) {
+    const auto first = static_cast<unsigned char>(held_[at]);
+    const auto second = static_cast<unsigned char>(held_[at + 1]);
+    units += static_cast<char16_t>(encoding_ == Encoding::utf16_big ? (first * 256) + second : (second * 256) + first);
+    ends_in_narrow_line_ = first != '\0' && second == '\n';
+  }
+  // The standard library converts, because the client library has to build without Boost.
+  const auto& converter = std::use_facet<std::codecvt<char16_t, char8_t, std::mbstate_t>>(std::locale::classic());
+  std::u8string text(3 * units.size(), u8'\0');
+  std::mbstate_t state{};
+  const char16_t* read = nullptr;
+  char8_t* written = nullptr;
+  const auto outcome = converter.out(state, units.data(), units.data() + units.size(), read, text.data(),
+                                     text.data() + text.size(), written);
+  held_.erase(0, 2 * static_cast<std::size_t>(read - units.data()));
+  // A line that `echo` has appended to the file would pass as Chinese characters, and its setting would be lost.
+  if (outcome == std::codecvt_base::error || (is_last && (!held_.empty() || ends_in_narrow_line_))) {
+    return failure(ErrorCode::invalid, "the file starts as UTF-16 but is not valid UTF-16; save it as UTF-8");
+  }
+  return std::string(text.data(), written);
+}
+
+Result<std::string> decode_text(std::string_view bytes) {
+  Result<std::string> text = TextDecoder(TextDecoder::LineEnds::as_saved).decode(bytes, true);
+  std::size_t start = 0;
+  while (text && text->compare(start, byte_order_mark.size(), byte_order_mark) == 0) {
+    start += byte_order_mark.size();  // A conversion may have added a second mark.
+  }
+  return text ? text->substr(start) : text;
 }
 
 }  // namespace quorate

@@ -74,5 +74,13 @@ TEST(text, joins_lists_addresses_and_paths) {
   EXPECT_EQ(child_path("/a", "b"), "/a/b");
 }
 
+TEST(text, lines_are_wrapped_between_words) {
+  EXPECT_EQ(wrap_line("", 10, 2), "\n");
+  EXPECT_EQ(wrap_line("- aaa bbbb ccc dddd e", 10, 2), "- aaa bbbb\n  ccc dddd\n  e\n");
+  EXPECT_EQ(wrap_line("- a_very_long_word b another_long_word", 10, 2),
+            "- a_very_long_word\n  b\n  another_long_word\n");
+  EXPECT_EQ(wrap_line("a b c d e", 3, 4), "a b c\n    d\n    e\n");
+}
+
 }  // namespace
 }  // namespace quorate

@@ -1,13 +1,12 @@
 #include "zookeeper/admin/text.hpp"
 
 #include <algorithm>
-#include <array>
-#include <chrono>
 #include <cmath>
 #include <fmt/format.h>
 #include <utility>
 
 #include "support/base/utf8.hpp"
+#include "support/net/time_text.hpp"
 
 namespace quorate::admin {
 
@@ -30,22 +29,8 @@ std::string decimal(std::uint64_t numerator, std::uint64_t denominator) {
 }
 
 std::string date_text(WallTime time) {
-  using std::chrono::days;
-  using std::chrono::floor;
-  constexpr std::array<std::string_view, 7> weekdays{"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-  constexpr std::array<std::string_view, 12> months{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                                    "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  // The calendar of the standard library ends in the year 32767.
-  constexpr std::int64_t latest = 253402300799;  // The last second of 9999.
-  const std::int64_t seconds = std::clamp<std::int64_t>(raw(time) / 1000, 0, latest);
-  const std::chrono::sys_seconds at{std::chrono::seconds{seconds}};
-  const auto day = floor<days>(at);
-  const std::chrono::year_month_day date{day};
-  const std::chrono::hh_mm_ss clock{at - day};
-  return fmt::format("{} {} {:02} {:02}:{:02}:{:02} UTC {}", weekdays.at(std::chrono::weekday{day}.c_encoding()),
-                     months.at(static_cast<unsigned>(date.month()) - 1), static_cast<unsigned>(date.day()),
-                     clock.hours().count(), clock.minutes().count(), clock.seconds().count(),
-                     static_cast<int>(date.year()));
+  constexpr std::int64_t latest_ms = 253402300799000;  // The last second of 9999.
+  return net::utc_text(WallTime{std::clamp<std::int64_t>(raw(time), 0, latest_ms)}, "%a %b %d %T UTC %Y");
 }
 
 std::string one_line(std::string_view text) {

@@ -1,4 +1,4 @@
-quorate_module(recovery USES base raft paxos formats node tree wire history replica storage host journal)
+quorate_module(recovery USES base net raft paxos formats node tree wire history replica storage host journal)
 
 quorate_component(recovery_core COLD PRELUDE member)
 

@@ -7,11 +7,11 @@
 
 #include "replicated_log/host/common/split_risk.hpp"
 #include "replicated_log/storage/directory/data_directory.hpp"
+#include "support/base/display/shell_word.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/recovery/loss_text.hpp"
 #include "zookeeper/recovery/repeated_abort.hpp"
 #include "zookeeper/recovery/report_text.hpp"
-#include "zookeeper/recovery/shell_word.hpp"
 #include "zookeeper/recovery/step_names.hpp"
 
 namespace quorate::recovery {

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <ctime>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "support/base/text.hpp"
+#include "support/net/time_text.hpp"
 
 namespace quorate::recovery {
 
@@ -67,11 +67,7 @@ std::string notes_of(const ServerReport& report, const ServerReports& reports) {
 }  // namespace
 
 std::string describe_time(WallTime time) {
-  const std::time_t seconds = raw(time) / 1000;
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02} UTC", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
-                     parts.tm_hour, parts.tm_min, parts.tm_sec);
+  return net::utc_text(time, "%F %T UTC");
 }
 
 std::string describe_end(const DataEnd& end) {

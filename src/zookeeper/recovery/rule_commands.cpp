@@ -7,8 +7,8 @@
 #include <string_view>
 #include <tuple>
 
+#include "support/base/display/shell_word.hpp"
 #include "support/base/display/visible.hpp"
-#include "zookeeper/recovery/shell_word.hpp"
 #include "zookeeper/wire/zookeeper/access_requests.hpp"
 
 namespace quorate::recovery {

@@ -81,14 +81,14 @@ async function readDump(file: File): Promise<string> {
   const tooLarge = new Error("The console imports files of up to about 3 MiB. Use quorate load for this one.");
   if (file.size > 2 * IMPORT_BYTES_MAX) throw tooLarge;
   const bytes = new Uint8Array(await file.arrayBuffer());
-  const encoding =
-    bytes[0] === 0xff || bytes[1] === 0 ? "utf-16le" : bytes[0] === 0xfe || bytes[0] === 0 ? "utf-16be" : "utf-8";
+  const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
   let text: string;
   try {
     text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
     throw new Error("This file is not text in UTF-8 or UTF-16.");
   }
+  if (text.includes("\0")) throw new Error("This file holds NUL bytes. Save it as UTF-8.");
   if (fromText(JSON.stringify(text)).length > IMPORT_BYTES_MAX) throw tooLarge;
   return text;
 }

@@ -12,6 +12,7 @@
 #include "programs/cli/history/change_text.hpp"
 #include "programs/cli/znodes/operation_runner.hpp"
 #include "programs/cli/znodes/transfer.hpp"
+#include "support/base/display/shell_word.hpp"
 #include "support/base/json_writer.hpp"
 #include "zookeeper/dump/notation.hpp"
 #include "zookeeper/subtree/move.hpp"

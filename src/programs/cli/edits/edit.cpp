@@ -19,8 +19,10 @@
 #include "programs/cli/znodes/notation.hpp"
 #include "programs/cli/znodes/operation_runner.hpp"
 #include "programs/cli/znodes/subtree.hpp"
+#include "support/base/display/shell_word.hpp"
 #include "support/base/json_writer.hpp"
 #include "support/base/text.hpp"
+#include "support/base/text_encoding.hpp"
 #include "support/base/utf8.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
@@ -28,7 +30,6 @@ namespace quorate::cli::edits {
 namespace {
 
 bool is_json_document(std::string_view data) {
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
   const std::string_view text = trimmed(data.substr(data.starts_with(byte_order_mark) ? byte_order_mark.size() : 0));
   return (text.starts_with('{') || text.starts_with('[')) && nlohmann::json::accept(text);
 }

@@ -9,11 +9,8 @@
 #include <string_view>
 
 #include "support/base/json_writer.hpp"
-#include "zookeeper/recovery/shell_word.hpp"
 
 namespace quorate::cli {
-
-using recovery::shell_word;
 
 // "1 znode", "43 znodes".
 [[nodiscard]] std::string counted_znodes(std::size_t count);

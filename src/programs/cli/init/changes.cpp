@@ -11,8 +11,8 @@
 #include "programs/cli/init/scripts.hpp"
 #include "programs/server/config/properties.hpp"
 #include "replicated_log/host/posix/true_random.hpp"
+#include "support/base/display/shell_word.hpp"
 #include "support/base/text.hpp"
-#include "zookeeper/recovery/shell_word.hpp"
 #include "zookeeper/replica/front/auth/digest.hpp"
 
 namespace quorate::cli::init {
@@ -215,7 +215,7 @@ Result<void> check_changeable(const Cluster& cluster) {
   if (word_in(cluster.files, "cluster.sh").empty()) {
     return failure(ErrorCode::refused,
                    fmt::format("an earlier release wrote {}; first run: quorate init --upgrade --dir {}", cluster.name,
-                               recovery::shell_word(cluster.name)));
+                               shell_word(cluster.name)));
   }
   return check_folders(cluster);
 }
@@ -228,7 +228,7 @@ void add_revision(Files& files) {
 }
 
 std::string script_command(const Cluster& cluster, const char* word) {
-  return fmt::format("sh {} {}", recovery::shell_word(cluster.name + "/cluster.sh"), word);
+  return fmt::format("sh {} {}", shell_word(cluster.name + "/cluster.sh"), word);
 }
 
 Result<std::string> create_cluster(Cluster& cluster, const std::vector<std::string>& hosts) {

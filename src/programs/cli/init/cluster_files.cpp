@@ -11,6 +11,7 @@
 
 #include "programs/cli/init/config_facts.hpp"
 #include "replicated_log/formats/server_line.hpp"
+#include "support/base/display/shell_word.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::cli::init {
@@ -177,14 +178,6 @@ void use_password(Files& files, const std::string& password) {
   for (const std::string& host : hosts_in(files)) {
     set_line(files[host + "/backup.env"], "QUORATE_AUTH", "super:" + password);
   }
-}
-
-std::string in_single_quotes(std::string_view text) {
-  std::string quoted = "'";
-  for (const char each : text) {
-    quoted += each == '\'' ? std::string("'\\''") : std::string(1, each);
-  }
-  return quoted + "'";
 }
 
 }  // namespace quorate::cli::init

@@ -40,7 +40,4 @@ void list_servers(Files& files);
 // Writes the password to the files that log in with it.
 void use_password(Files& files, const std::string& password);
 
-// Quotes any text for a POSIX shell.
-[[nodiscard]] std::string in_single_quotes(std::string_view text);
-
 }  // namespace quorate::cli::init

@@ -6,6 +6,7 @@
 
 #include "programs/cli/init/cluster_files.hpp"
 #include "programs/cli/init/embedded_files.hpp"
+#include "support/base/display/shell_word.hpp"
 #include "support/base/ensure.hpp"
 #include "support/base/text.hpp"
 

@@ -67,9 +67,8 @@ Result<std::string> InputFile::read() {
       return bytes;
     }
     Result<std::string> text = decoder_.decode(bytes, has_ended_);
-    if (!text || text->contains('\0')) {
-      return failure(ErrorCode::invalid,
-                     name_ + (text ? " is not text: it contains a NUL byte" : ": " + text.error().message));
+    if (!text) {
+      return failure(ErrorCode::invalid, name_ + ": " + text.error().message);
     }
     if (!text->empty()) {
       return text;

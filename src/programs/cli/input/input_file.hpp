@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "programs/cli/input/text_decoder.hpp"
 #include "support/base/result.hpp"
+#include "support/base/text_encoding.hpp"
 #include "support/net/descriptor.hpp"
 
 namespace quorate::cli {
@@ -19,7 +19,7 @@ class InputFile {
  public:
   enum class Content : std::uint8_t {
     bytes,  // Not decoded. Used for the data of a znode.
-    text,   // Decoded by TextDecoder. A NUL is refused.
+    text,   // Decoded by TextDecoder.
   };
 
   // A regular file larger than `bytes_max` is rejected at once. A pipe fails when reading exceeds the limit.
@@ -41,7 +41,7 @@ class InputFile {
   std::size_t bytes_max_;
   std::size_t bytes_read_ = 0;
   bool has_ended_ = false;
-  TextDecoder decoder_;
+  TextDecoder decoder_{TextDecoder::LineEnds::line_feeds};
 };
 
 // Reads a whole text file. Errors: those of InputFile.

@@ -15,6 +15,7 @@
 #include "simulation/lab/protocols.hpp"
 #include "simulation/lab/raft/scripts.hpp"
 #include "simulation/lab/shrink/shrink.hpp"
+#include "support/base/display/shell_word.hpp"
 #include "support/base/ensure.hpp"
 
 namespace quorate::cli {
@@ -74,7 +75,7 @@ std::string lab_next_commands(const lab::Session& session, const LabRunOptions& 
   }
   const std::string name = std::filesystem::path(options.scenario.value_or(options.protocol)).stem().string();
   return fmt::format("Shrink: {0} --shrink --save {1}\nReplay: {0}\n", lab_running,
-                     lab_shell_word("shrunk-" + name + ".txt"));
+                     shell_word("shrunk-" + name + ".txt"));
 }
 
 std::string describe_shrunk_run(const lab::ShrunkRun& shrunk, const LabRunOptions& options) {
@@ -88,7 +89,7 @@ std::string describe_shrunk_run(const lab::ShrunkRun& shrunk, const LabRunOption
   }
   if (options.save) {
     return text + fmt::format("Replay: quorate lab run {0} --scenario {1}\nOpen in the playground: quorate play {1}\n",
-                              options.protocol, lab_shell_word(*options.save));
+                              options.protocol, shell_word(*options.save));
   }
   return text + fmt::format("Replay: {}\nOpen in the playground, while `quorate play` runs: http://127.0.0.1:{}/{}\n",
                             lab_running, playground_port, playground_fragment(scenario));

@@ -5,6 +5,7 @@
 
 #include "programs/cli/input/input_file.hpp"
 #include "simulation/lab/protocols.hpp"
+#include "support/base/display/shell_word.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -192,14 +193,6 @@ Result<void> apply_setup_flags(const LabRunOptions& options, lab::Setup& setup) 
 
 }  // namespace
 
-std::string lab_shell_word(const std::string& word) {
-  constexpr std::string_view plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=.,:/@";
-  if (!word.empty() && word.find_first_not_of(plain) == std::string::npos) {
-    return word;
-  }
-  return "'" + lab::join(lab::split_at(word, '\''), 0, "'\\''") + "'";
-}
-
 Result<LabPlan> plan_lab_run(const lab::Protocol& protocol, const LabRunOptions& options) {
   const auto faults = asked_faults(options);
   if (!faults) {
@@ -233,7 +226,7 @@ Result<LabPlan> plan_lab_run(const lab::Protocol& protocol, const LabRunOptions&
 std::string lab_replay_command(const LabRunOptions& options, std::uint64_t seed) {
   std::string command = "quorate lab run " + options.protocol;
   const auto add = [&command](std::string_view flag, const std::optional<std::string>& value) {
-    command += value ? fmt::format(" --{} {}", flag, lab_shell_word(*value)) : "";
+    command += value ? fmt::format(" --{} {}", flag, shell_word(*value)) : "";
   };
   add("scenario", options.scenario);
   add("seed", std::to_string(seed));

@@ -32,8 +32,6 @@ struct LabPlan {
 
 // Reads the scenario, or makes one, and applies the flags other than --seeds.
 [[nodiscard]] Result<LabPlan> plan_lab_run(const lab::Protocol& protocol, const LabRunOptions& options);
-// Quotes the word for a shell, if it needs that.
-[[nodiscard]] std::string lab_shell_word(const std::string& word);
 // The command line that repeats the run with this seed, quoted for a shell.
 [[nodiscard]] std::string lab_replay_command(const LabRunOptions& options, std::uint64_t seed);
 

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "support/base/display/shell_word.hpp"
+
 namespace quorate::cli::manual {
 namespace {
 
@@ -18,19 +20,11 @@ std::ptrdiff_t position_in(const CommandList& commands, const Command& command) 
   return std::ranges::find(commands, &command) - commands.begin();
 }
 
-// Quotes `text` as one word that the shell does not expand.
-std::string shell_word(std::string_view text) {
-  std::string out = "'";
-  for (const char c : text) {
-    out += c == '\'' ? std::string("'\\''") : std::string(1, static_cast<unsigned char>(c) < ' ' ? ' ' : c);
-  }
-  return out + "'";
-}
-
 std::string shell_words(const std::vector<std::string>& texts, std::string_view separator) {
   std::string out;
-  for (const std::string& text : texts) {
-    out.append(out.empty() ? "" : separator).append(shell_word(text));
+  for (std::string text : texts) {
+    std::ranges::replace_if(text, [](unsigned char c) { return c < ' '; }, ' ');
+    out.append(out.empty() ? "" : separator).append(in_single_quotes(text));
   }
   return out;
 }
@@ -214,7 +208,7 @@ std::string bash_completion(const Command& root) {
     branches += bash_branch(commands, *command);
   }
   return fmt::format(bash_script, fmt::arg("function", completion_function(root)), fmt::arg("branches", branches),
-                     fmt::arg("program", shell_word(root.path.front())));
+                     fmt::arg("program", in_single_quotes(root.path.front())));
 }
 
 std::string zsh_completion(const Command& root) {
@@ -225,7 +219,7 @@ std::string zsh_completion(const Command& root) {
   }
   return fmt::format(zsh_script, fmt::arg("name", root.path.front()), fmt::arg("functions", functions),
                      fmt::arg("function", completion_function(root)),
-                     fmt::arg("program", shell_word(root.path.front())));
+                     fmt::arg("program", in_single_quotes(root.path.front())));
 }
 
 }  // namespace quorate::cli::manual

@@ -61,7 +61,7 @@ A time of day that has not come yet today means that time yesterday, and the com
 future is refused.
 )"},
     {"Files and standard input", R"(
-Text may be UTF-8 or UTF-16, with or without a byte order mark, and its lines may end in CRLF. UTF-32 is refused. The
+Text is UTF-8, or UTF-16 with a byte order mark. Its lines may end in CRLF, and text with a NUL byte is refused. The
 data of a znode is not text: `set`, `create` and `queue put` store the bytes that they read. Input beyond these limits
 is refused with exit code 2:
 

@@ -1,6 +1,8 @@
 #include "programs/cli/manual/prose.hpp"
 
 #include <cstddef>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "support/base/text.hpp"
 
@@ -13,16 +15,7 @@ constexpr std::string_view example_indent = "    ";
 std::string fill_lines(std::string_view lead, std::string text) {
   constexpr std::size_t columns = 80;
   std::erase(text, '`');
-  std::string filled;
-  std::string line(lead);
-  for (const std::string_view word : split_nonempty(text, ' ')) {
-    if (line.size() > lead.size() && line.size() + 1 + word.size() > columns) {
-      filled += line + "\n";
-      line.assign(lead.size(), ' ');
-    }
-    line.append(line.size() > lead.size() ? " " : "").append(word);
-  }
-  return filled + line + "\n";
+  return wrap_line(fmt::format("{}{}", lead, fmt::join(split_nonempty(text, ' '), " ")), columns, lead.size());
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "programs/cli/connect/text.hpp"
 #include "support/base/text.hpp"
 #include "support/net/clock.hpp"
+#include "support/net/time_text.hpp"
 #include "zookeeper/admin/cluster/leader_history.hpp"
 #include "zookeeper/history/units.hpp"
 
@@ -182,12 +183,9 @@ zk::Result<std::int64_t> parse_session(std::string_view flag, std::string_view t
 }
 
 std::string time_text(std::int64_t time_ms) {
-  const std::tm parts = local_parts(time_ms);
-  const std::tm today = local_parts(raw(net::wall_now()));
-  const std::string clock = fmt::format("{:02}:{:02}:{:02}", parts.tm_hour, parts.tm_min, parts.tm_sec);
-  return parts.tm_year == today.tm_year && parts.tm_yday == today.tm_yday
-             ? clock
-             : fmt::format("{:04}-{:02}-{:02} {}", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday, clock);
+  const WallTime time{time_ms};
+  const bool is_today = net::local_text(time, "%F") == net::local_text(net::wall_now(), "%F");
+  return net::local_text(time, is_today ? "%T" : "%F %T");
 }
 
 }  // namespace quorate::cli::past

@@ -2,15 +2,15 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <ctime>
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <utility>
 
 #include "programs/cli/admin_client/admin_port.hpp"
+#include "programs/cli/connect/table.hpp"
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/server/process/exit_codes.hpp"
 #include "support/base/text.hpp"
+#include "support/net/time_text.hpp"
 #include "zookeeper/admin/cluster/leader_history.hpp"
 
 namespace quorate::cli::reports {
@@ -135,30 +135,20 @@ std::string duration_at(const Json& object, const char* name) {
 
 std::string time_at(const Json& object, const char* name) {
   const auto milliseconds = parse_number<std::uint64_t>(text_at(object, name));
-  const auto seconds = static_cast<std::time_t>(milliseconds.value_or(0) / 1000);
-  std::tm parts{};
-  if (!milliseconds || ::gmtime_r(&seconds, &parts) == nullptr) {
+  if (!milliseconds) {
     return {};
   }
-  return fmt::format("{:%Y-%m-%d %H:%M:%S}.{:03} UTC", parts, *milliseconds % 1000);
+  return fmt::format("{}.{:03} UTC", net::utc_text(WallTime{static_cast<std::int64_t>(*milliseconds)}, "%F %T"),
+                     *milliseconds % 1000);
 }
 
 void print_table(std::vector<std::vector<std::string>> rows) {
-  // The maximum column width. A longer cell overflows without widening its column.
-  constexpr std::size_t width_max = 48;
-  std::vector<std::size_t> widths;
   for (std::vector<std::string>& row : rows) {
-    widths.resize(std::max(widths.size(), row.size()));
-    for (std::size_t column = 0; column < row.size(); ++column) {
-      row[column] = row[column].empty() ? "-" : escape_controls(for_stdout(row[column]));
-      widths[column] = std::max(widths[column], std::min(row[column].size(), width_max));
+    for (std::string& cell : row) {
+      cell = cell.empty() ? "-" : escape_controls(for_stdout(cell));
     }
   }
-  for (const std::vector<std::string>& row : rows) {
-    std::string line;
-    for (std::size_t column = 0; column < row.size(); ++column) {
-      line += column + 1 == row.size() ? row[column] : fmt::format("{:<{}}  ", row[column], widths[column]);
-    }
+  for (const std::string& line : table_lines(rows, {.width_max = 48})) {
     print_line(line);
   }
 }

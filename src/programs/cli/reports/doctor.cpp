@@ -46,18 +46,15 @@ std::ptrdiff_t count_findings(const Json& answer, std::string_view severity) {
                                [severity](const Json& finding) { return text_at(finding, "severity") == severity; });
 }
 
-void print_wrapped(std::string_view text) {
-  const std::size_t columns = text.starts_with(' ') ? text.size() : 76;  // An indented line may be a command.
-  while (!text.empty()) {
-    const std::size_t space =
-        text.size() > columns ? std::min(text.rfind(' ', columns), text.find(' ', columns)) : text.size();
-    print_line(fmt::format("    {}", text.substr(0, space)));
-    text.remove_prefix(space >= text.size() ? text.size() : space + 1);
-  }
-}
-
 void print_indented(std::string_view text) {
-  std::ranges::for_each(split(text, '\n'), print_wrapped);
+  for (const std::string_view line : split_nonempty(text, '\n')) {
+    const std::string indented = fmt::format("    {}", line);
+    // A line that is indented already may be a command, which has to stay whole.
+    const std::string lines = line.starts_with(' ') ? indented : wrap_line(indented, 80, 4);
+    for (const std::string_view each : split_nonempty(lines, '\n')) {
+      print_line(each);
+    }
+  }
 }
 
 void print_findings(const Json& answer) {

@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "programs/cli/connect/table.hpp"
 #include "programs/cli/connect/terminal.hpp"
 #include "support/base/text.hpp"
 
@@ -81,21 +82,18 @@ void Screen::print_after(std::string start, std::string_view text) const {
 }
 
 void Screen::print_table(std::vector<std::vector<std::string>> rows) const {
-  std::vector<std::size_t> widths(rows.front().size() - 1);
+  const std::size_t width_max = std::max(columns_ / 4, cell_columns_min);
+  std::vector<std::string> last_cells;
   for (std::vector<std::string>& row : rows) {
-    for (std::size_t column = 0; column < widths.size(); ++column) {
-      row[column] = row[column].empty() ? "-"
-                                        : shortened_to(escape_controls(for_stdout(row[column])),
-                                                       std::max(columns_ / 4, cell_columns_min));
-      widths[column] = std::max(widths[column], row[column].size());
+    last_cells.push_back(row.back().empty() ? "-" : row.back());
+    for (std::string& cell : row) {
+      cell = cell.empty() ? "-" : shortened_to(escape_controls(for_stdout(cell)), width_max);
     }
+    row.back() = " ";  // The last column stands further apart.
   }
-  for (const std::vector<std::string>& row : rows) {
-    std::string start;
-    for (std::size_t column = 0; column < widths.size(); ++column) {
-      start += fmt::format("{:>{}} ", row[column], widths[column]);
-    }
-    print_after(start + " ", row.back().empty() ? "-" : row.back());
+  const std::vector<std::string> starts = table_lines(rows, {.gap = 1, .is_right_aligned = true});
+  for (std::size_t row = 0; row < rows.size(); ++row) {
+    print_after(starts[row], last_cells[row]);
   }
 }
 

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "programs/cli/connect/terminal.hpp"
-#include "programs/cli/input/text_decoder.hpp"
 #include "programs/cli/shell/input.hpp"
 #include "programs/cli/shell/words.hpp"
+#include "support/base/text_encoding.hpp"
 
 namespace quorate::cli::shell {
 
@@ -76,7 +76,7 @@ class ScriptInput final : public Input {
   }
 
   Notices& notices_;
-  TextDecoder decoder_;
+  TextDecoder decoder_{TextDecoder::LineEnds::line_feeds};
   std::string buffer_;
   bool has_ended_ = false;
 };

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <map>
 #include <utility>
 
+#include "programs/cli/connect/table.hpp"
 #include "support/base/json_writer.hpp"
 #include "support/base/text.hpp"
 
@@ -196,19 +198,7 @@ std::string status_table(const ClusterStatus& cluster) {
                     report.zxid ? fmt::format("0x{:x}", *report.zxid) : "?", number_cell(lag_of(cluster, member)),
                     number_cell(report.clients)});
   }
-  std::vector<std::size_t> widths(rows.front().size());
-  for (const auto& row : rows) {
-    for (std::size_t column = 0; column < row.size(); ++column) {
-      widths[column] = std::max(widths[column], row[column].size() + 2);
-    }
-  }
-  std::string table;
-  for (const auto& row : rows) {
-    for (std::size_t column = 0; column + 1 < row.size(); ++column) {
-      table += fmt::format("{:<{}}", row[column], widths[column]);
-    }
-    table += row.back() + "\n";
-  }
+  const std::string table = fmt::format("{}\n", fmt::join(table_lines(rows), "\n"));
   return table + notes_on_degradation(cluster) + notes_on_unknowns(cluster);
 }
 

@@ -1,12 +1,11 @@
 #include "programs/cli/znodes/notation.hpp"
 
-#include <array>
-#include <ctime>
 #include <fmt/format.h>
 #include <optional>
 
 #include "support/base/text.hpp"
 #include "support/base/utf8.hpp"
+#include "support/net/time_text.hpp"
 #include "zookeeper/dump/base64.hpp"
 
 namespace quorate::cli::znodes {
@@ -14,13 +13,7 @@ namespace quorate::cli::znodes {
 namespace {
 
 std::string local_time_text(std::int64_t milliseconds) {
-  const std::time_t seconds = milliseconds / 1000;
-  std::tm parts{};
-  std::array<char, 64> text{};
-  if (::localtime_r(&seconds, &parts) == nullptr) {
-    return std::to_string(milliseconds);
-  }
-  return {text.data(), std::strftime(text.data(), text.size(), "%a %b %d %H:%M:%S %Z %Y", &parts)};
+  return net::local_text(WallTime{milliseconds}, "%a %b %d %T %Z %Y");
 }
 
 }  // namespace

@@ -646,16 +646,16 @@ TEST(config, a_flood_of_warnings_is_capped_and_hides_no_error) {
   EXPECT_FALSE(reading.is_usable());
 }
 
-TEST(config, utf16_is_read_and_utf32_is_named) {
+TEST(config, utf16_is_read_only_with_its_byte_order_mark) {
   using namespace std::string_view_literals;
   const std::vector<Property> wanted{{.key = "k", .value = "\xC3\xA9\xF0\x9F\x98\x80", .line = 1}};
-  for (const std::string_view bytes : {"\xFF\xFEk\0=\0\xE9\0\x3D\xD8\0\xDE"sv, "k\0=\0\xE9\0\x3D\xD8\0\xDE"sv,
-                                       "\xFE\xFF\0k\0=\0\xE9\xD8\x3D\xDE\0"sv, "\0k\0=\0\xE9\xD8\x3D\xDE\0"sv}) {
+  for (const std::string_view bytes :
+       {"\xFF\xFEk\0=\0\xE9\0\x3D\xD8\0\xDE"sv, "\xFE\xFF\0k\0=\0\xE9\xD8\x3D\xDE\0"sv}) {
     EXPECT_EQ(parse_properties(bytes).value(), wanted);
   }
   EXPECT_TRUE(parse_properties("\xFF\xFEk\0\x3D\xD8"sv).error().message.contains("UTF-16")) << "half a surrogate pair";
   EXPECT_TRUE(parse_properties("\xFF\xFEk\0\n\0x=1\n"sv).error().message.contains("UTF-16")) << "ASCII was appended";
-  EXPECT_TRUE(parse_properties("\xFF\xFE\0\0k\0\0\0"sv).error().message.contains("UTF-32"));
+  EXPECT_TRUE(parse_properties("k\0=\0v\0"sv).error().message.contains("NUL bytes"));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "programs/server/config/peer_security_config.hpp"
 
+#include <algorithm>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -37,12 +38,9 @@ ConfigReading read_member(const std::string& lines, const std::string& servers =
                       .read_file = peer_security_file});
 }
 
-TEST(ClusterSecrets, are_lines_of_text_or_a_whole_binary_file) {
+TEST(ClusterSecrets, are_lines_of_text) {
   EXPECT_THAT(*parse_cluster_secrets("\xEF\xBB\xBF# f\xC3\xBCr 2027\r\n 0123456789abcdef \r\n\nfedcba9876543210"),
               ElementsAre("0123456789abcdef", "fedcba9876543210"));
-  for (const char* binary : {"\x01\n23456789abcdef\n", "\xFF\n23456789abcdef\n"}) {
-    EXPECT_THAT(*parse_cluster_secrets(binary), ElementsAre(binary));
-  }
   const std::string line = "0123456789abcdef\n";
   const std::string five_lines = line + line + line + line + line;
   for (const std::string& bad : {std::string(), std::string("\n# only a long comment\n"), line + "short",
@@ -51,90 +49,44 @@ TEST(ClusterSecrets, are_lines_of_text_or_a_whole_binary_file) {
   }
 }
 
-std::string as_wide_text(std::string_view ascii, std::size_t width = 2, bool is_big_endian = false) {
+std::string as_wide_text(std::string_view ascii) {
   std::string wide;
   for (const char c : ascii) {
-    wide += is_big_endian ? std::string(width - 1, '\0') + c : c + std::string(width - 1, '\0');
+    wide.append({c, '\0'});
   }
   return wide;
 }
 
-TEST(ClusterSecrets, are_the_same_in_every_encoding_and_keep_the_secret_of_earlier_releases) {
+TEST(ClusterSecrets, are_the_same_with_any_byte_order_mark) {
   const std::string text = "# new\r\n0123456789abcdef\r\n";
-  for (const std::string& file :
-       {"\xFF\xFE" + as_wide_text(text), as_wide_text(text), "\xFE\xFF" + as_wide_text(text, 2, true),
-        as_wide_text(text, 2, true), "# f\xFCr 2027\r\n" + text}) {
-    EXPECT_THAT(parse_cluster_secrets(file).value(), ElementsAre("0123456789abcdef", file));
-  }
   const std::string mark = "\xEF\xBB\xBF";
+  EXPECT_THAT(parse_cluster_secrets("\xFF\xFE" + as_wide_text(text)).value(), ElementsAre("0123456789abcdef"));
   EXPECT_THAT(parse_cluster_secrets(text + mark + "# a comment that is long\n" + mark + "fedcba9876543210").value(),
-              ElementsAre("0123456789abcdef", "fedcba9876543210", mark + "fedcba9876543210"));
+              ElementsAre("0123456789abcdef", "fedcba9876543210"));
+  EXPECT_THAT(parse_cluster_secrets(mark + mark + "0123456789abcdef").value(), ElementsAre(mark + "0123456789abcdef"));
+  EXPECT_THAT(parse_cluster_secrets("\xFF\xFE" + as_wide_text("# only a long comment\n")).error().message,
+              HasSubstr("holds no secret"));
 }
 
-TEST(ClusterSecrets, wide_text_that_cannot_be_used_is_named) {
+TEST(ClusterSecrets, a_file_that_is_not_text_never_becomes_a_key) {  // S-306
   const std::string line = "0123456789abcdef\n";
-  for (const std::string& file : {"\xFF\xFE" + as_wide_text("hunter2-short\n"), "\xFF\xFE" + as_wide_text(line) + line,
-                                  line + as_wide_text(line)}) {
-    EXPECT_THAT(parse_cluster_secrets(file).error().message, HasSubstr("UTF-16"));
-  }
-  EXPECT_THAT(parse_cluster_secrets(as_wide_text(line, 4)).error().message, HasSubstr("UTF-32"));
-}
-
-TEST(ClusterSecrets, random_bytes_that_begin_as_utf16_stay_one_secret) {
-  using namespace std::string_literals;
-  const std::string rest = "\x9C\x41\xD3\xD8\x7E\x11\xA4\x5B\xE0\x0A\x33\xC7\x8F\x62\x19\xB5";
-  for (const std::string& start : {"a\0"s, "\0a"s, "\xFF\xFE"s, "\xFF\xFE\0\0"s}) {
-    EXPECT_THAT(parse_cluster_secrets(start + rest).value(), ElementsAre(start + rest));
-  }
-}
-
-TEST(ClusterSecrets, text_without_a_secret_is_refused_in_every_encoding) {  // S-306
-  using namespace std::string_literals;
-  const std::string comment = "# Geheimnis f\xFCr den Cluster";
-  const std::string cyrillic = "\xD1\xE5\xEA\xF0\xE5\xF2 \xEA\xEB\xE0\xF1\xF2\xE5\xF0\xE0";
-  const std::string chinese = "\xC6\x96\xA4\x7F\xC6\x5B\xA5\x94\xC6\x96\xA4\x7F\xC6\x5B\xA5\x94";  // UTF-16
-  const std::vector<std::pair<std::string, std::string>> cases = {
-      {comment, "holds no secret"},
-      {"\r\n  " + comment + "\r\n\r\n#0123456789abcdef\r\n", "holds no secret"},
-      {"\xEF\xBB\xBF" + comment + "\n", "holds no secret"},
-      {"# " + cyrillic, "holds no secret"},
-      {"# f\xFCr sp\xE4ter erg\xE4nzen\0\n"s, "holds no secret"},
-      {"#" + cyrillic + "\n", "holds no secret"},
-      {"##\t" + cyrillic, "holds no secret"},
-      {"# " + cyrillic + "\r\n\x1A", "holds no secret"},
-      {"\xFF\xFE\r\0\n\0#\0"s + chinese, "holds no secret"},
-      {"ge\xE4ndert\nbitte \xE4ndern\n", "line 1 is shorter"},
-      {"\xE4ndern            \n\n", "line 1 is shorter"},
-      {"# the secret of the cluster\f\n", "holds no secret"},
-      {"# the secret of the cluster\r\n\x1A", "holds no secret"},
-      {"\xFF\xFE#\0"s + chinese, "holds no secret"},
-      {"\xFF\xFE\0\0#\0\0\0\xC6\x96\0\0\xA4\x7F\0\0"s, "UTF-32"},
-      {comment + "\nchangeme\n", "line 2 is shorter"},
-      {"# the secret\ngeh\xE9im\n", "line 2 is shorter"},
-      {"friendlyName: M\xFCller GmbH\n-----BEGIN CERTIFICATE-----\n0123456789abcdef\n", "PEM"},
-      {std::string(45, '\0'), "only zero bytes"}};
-  for (const auto& [file, expected] : cases) {
-    const auto secrets = parse_cluster_secrets(file);
-    ASSERT_FALSE(secrets) << file;
-    EXPECT_THAT(secrets.error().message, HasSubstr(expected)) << file;
-  }
-}
-
-TEST(ClusterSecrets, latin1_text_with_a_secret_keeps_the_reading_of_earlier_releases) {  // S-306
-  const std::string phrase = "ein Geheimnis f\xFCr alle\r\n";
-  EXPECT_THAT(parse_cluster_secrets(phrase).value(), ElementsAre("ein Geheimnis f\xC3\xBCr alle", phrase));
-  const std::string with_short_line = "# f\xFCr 2027\n0123456789abcdef\nshort\n";
-  EXPECT_THAT(parse_cluster_secrets(with_short_line).value(), ElementsAre(with_short_line));
-}
-
-TEST(ClusterSecrets, random_bytes_that_begin_as_a_comment_stay_a_secret) {  // S-306
+  std::vector<std::string> files{"# Geheimnis f\xFCr den Cluster",
+                                 "ein Geheimnis f\xFCr alle\r\n",
+                                 "\x01\n" + line,
+                                 line + "\x1A",
+                                 as_wide_text(line),
+                                 line + as_wide_text(line),
+                                 "\xFF\xFE" + as_wide_text(line) + line,
+                                 std::string(45, '\0'),
+                                 "\xFF\xFE" + as_wide_text("\n") + "0123456789abcdefghijklm="};
   Prng prng(1);
   for (int round = 0; round < 500; ++round) {
-    std::string file = "#";
-    while (file.size() < 32) {
-      file.push_back(static_cast<char>(prng.below(256)));
-    }
-    EXPECT_THAT(parse_cluster_secrets(file).value(), ElementsAre(file));
+    std::ranges::generate(files.emplace_back(32, '\0'), [&prng] { return static_cast<char>(prng.below(256)); });
+  }
+  for (const std::string& file : files) {
+    const auto secrets = parse_cluster_secrets(file);
+    ASSERT_FALSE(secrets) << file;
+    EXPECT_THAT(secrets.error().message, HasSubstr("the same new file on every server")) << file;
   }
 }
 

@@ -1,11 +1,11 @@
 #include "programs/server/process/audit_formatter.hpp"
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "support/net/time_text.hpp"
 
 namespace quorate::server {
 
@@ -40,14 +40,8 @@ void AuditFormatter::append(std::string& out, WallTime time, const replica::Audi
 void AuditFormatter::append_time(std::string& out, WallTime time) {
   const std::time_t seconds = raw(time) / 1000;
   if (std::exchange(second_, seconds) != seconds) {
-    std::tm local{};
-    ::localtime_r(&seconds, &local);
-    const auto printed = [&local](const char* pattern) {
-      std::array<char, 40> text{};
-      return std::string(text.data(), std::strftime(text.data(), text.size(), pattern, &local));
-    };
-    date_ = format_ == LogFormat::json ? printed("%FT%T.") : printed("%F %T,");
-    zone_ = format_ == LogFormat::json ? printed("%z") : "";
+    date_ = net::local_text(time, format_ == LogFormat::json ? "%FT%T." : "%F %T,");
+    zone_ = format_ == LogFormat::json ? net::local_text(time, "%z") : "";
   }
   out += date_;
   for (const std::int64_t unit : {100, 10, 1}) {

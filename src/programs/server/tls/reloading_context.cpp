@@ -9,6 +9,7 @@
 #include "programs/server/process/logging.hpp"
 #include "programs/server/process/signals.hpp"
 #include "support/net/clock.hpp"
+#include "support/net/time_text.hpp"
 #include "support/net/tls/trust_manager.hpp"
 
 namespace quorate::server {
@@ -29,13 +30,6 @@ OpenContexts& open_contexts() {
 std::vector<auth::StoreContent> store_contents_of(const TlsConfig& config) {
   return {auth::read_store(config.key_store).value_or(auth::StoreContent{}),
           auth::read_store(config.trust_store).value_or(auth::StoreContent{})};
-}
-
-std::string expiry_as_text(std::time_t seconds) {
-  std::tm time{};
-  (void)::gmtime_r(&seconds, &time);
-  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02} UTC", time.tm_year + 1900, time.tm_mon + 1, time.tm_mday,
-                     time.tm_hour, time.tm_min);
 }
 
 }  // namespace
@@ -130,7 +124,7 @@ void ReloadingContext::reload() {
   context_ = *context;
   ++reloads_;
   log_info(fmt::format("reloaded the {} certificates; {} is valid until {}", name_, config_.key_store.path,
-                       expiry_as_text(context_->key_expiry().value_or(0))));
+                       net::utc_text(WallTime{context_->key_expiry().value_or(0) * 1000}, "%F %R UTC")));
 }
 
 std::vector<CertificateStatus> certificate_statuses() {

@@ -58,21 +58,7 @@ std::string join(const Words& words, std::size_t from, std::string_view separato
 }
 
 std::string wrap_words(const std::string& head, const std::string& text) {
-  constexpr std::size_t width = 100;
-  std::string row = head;
-  std::size_t column = head.size();
-  for (const std::string& word : split_words(text)) {
-    if (column > head.size() && column + 1 + word.size() > width) {
-      row += "\n" + std::string(head.size(), ' ');
-      column = head.size();
-    } else if (column > head.size()) {
-      row += ' ';
-      ++column;
-    }
-    row += word;
-    column += word.size();
-  }
-  return row + "\n";
+  return wrap_line(head + join(split_words(text)), 100, head.size());
 }
 
 std::string server_name(std::uint64_t id) {

@@ -1,14 +1,13 @@
 #include "support/net/http/message.hpp"
 
 #include <algorithm>
-#include <array>
 #include <atomic>
-#include <ctime>
 #include <iterator>
 #include <utility>
 
 #include "support/base/text.hpp"
 #include "support/net/http/request_parser.hpp"
+#include "support/net/time_text.hpp"
 
 namespace quorate::net::http {
 
@@ -45,15 +44,6 @@ void append_header(std::string& head, std::string_view name, std::string_view va
   head += ": ";
   std::ranges::replace_copy_if(value, std::back_inserter(head), is_control, ' ');
   head += "\r\n";
-}
-
-// Returns the form of RFC 9110, section 5.6.7. The names are English, because a server stays in the locale "C".
-std::string http_date(WallTime time) {
-  const std::time_t seconds = raw(time) / 1000;
-  std::tm parts{};
-  (void)::gmtime_r(&seconds, &parts);
-  std::array<char, 40> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), "%a, %d %b %Y %H:%M:%S GMT", &parts)};
 }
 
 }  // namespace
@@ -105,7 +95,7 @@ std::string format_head(const Response& response, std::string_view framing, bool
   std::string head = "HTTP/1.1 " + std::to_string(response.status) + " ";
   head += reason_phrase(response.status);
   head += "\r\n";
-  append_header(head, "Date", http_date(now));
+  append_header(head, "Date", utc_text(now, "%a, %d %b %Y %T GMT"));  // RFC 9110, section 5.6.7.
   append_header(head, "Content-Type", response.content_type);
   append_header(head, "X-Content-Type-Options", "nosniff");
   append_header(head, "Connection", keeps_alive ? "keep-alive" : "close");

@@ -45,20 +45,6 @@ class SyntaxChecker final : public nlohmann::json::json_sax_t {
   }
 };
 
-// Returns the name of the encoding if the first bytes show that it is not UTF-8. JSON begins with an ASCII character,
-// so the zero bytes tell even without a byte order mark.
-std::string_view foreign_encoding(std::string_view body) {
-  using namespace std::string_view_literals;
-  if (body.starts_with("\x1f\x8b")) {
-    return "compressed with gzip";
-  }
-  if (body.starts_with("\0\0"sv) || (body.size() >= 4 && body.substr(2, 2) == "\0\0"sv)) {
-    return "encoded as UTF-32";
-  }
-  const bool has_mark = body.starts_with("\xff\xfe") || body.starts_with("\xfe\xff");
-  return has_mark || body.substr(0, 2).contains('\0') ? "encoded as UTF-16" : "";
-}
-
 // Describes the place that follows `before`. Columns count characters, as editors do.
 std::string place_after(std::string_view before) {
   if (before.starts_with(byte_order_mark)) {
@@ -73,15 +59,11 @@ std::string place_after(std::string_view before) {
 }  // namespace
 
 std::string json_fault(std::string_view body) {
-  if (const std::string_view encoding = foreign_encoding(body); !encoding.empty()) {
-    return fmt::format("The body is {}. Send it as plain UTF-8.", encoding);
-  }
   for (std::size_t at = 0; at < body.size();) {
     const std::size_t bytes = character_bytes(body.substr(at));
-    if (bytes == 0) {
-      return fmt::format(
-          "The body is not UTF-8: it has the byte 0x{:02X} at {}. Convert it from its encoding, such as Latin-1.",
-          static_cast<unsigned char>(body[at]), place_after(body.substr(0, at)));
+    if (bytes == 0 || body[at] == '\0') {
+      return fmt::format("The body is not UTF-8: it has the byte 0x{:02X} at {}. Send it as uncompressed UTF-8.",
+                         static_cast<unsigned char>(body[at]), place_after(body.substr(0, at)));
     }
     at += bytes;
   }

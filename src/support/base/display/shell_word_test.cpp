@@ -1,11 +1,11 @@
-#include "zookeeper/recovery/shell_word.hpp"
+#include "support/base/display/shell_word.hpp"
 
 #include <cstdio>
 #include <gtest/gtest.h>
 
 #include "support/base/display/visible.hpp"
 
-namespace quorate::recovery {
+namespace quorate {
 namespace {
 
 std::string output_of_shell(const std::string& shell, const std::string& script) {
@@ -21,7 +21,7 @@ std::string output_of_shell(const std::string& shell, const std::string& script)
 }
 
 TEST(shell_word, shows_invisible_characters_and_still_runs) {
-  for (const std::string path : {"/db ", "/a  b : c", "/d\u200Bb", "/it's\u200F\u00A0$x%s\\1\u2060", "/数据"}) {
+  for (const std::string path : {"", "/db ", "/a  b : c", "/d\u200Bb", "/it's\u200F\u00A0$x%s\\1\u2060", "/数据"}) {
     const std::string word = shell_word(path);
     const std::string message = "/a exists; run rm " + word;
     EXPECT_EQ(visible_message(message), message);
@@ -32,4 +32,4 @@ TEST(shell_word, shows_invisible_characters_and_still_runs) {
 }
 
 }  // namespace
-}  // namespace quorate::recovery
+}  // namespace quorate
