@@ -165,9 +165,8 @@ std::string describe_kept_state(replica::Survivor& survivor, std::uint64_t zxid)
              "access: {} rules of quorate access are kept. Grants, closed paths, operators and revocations that came "
              "after "
              "zxid 0x{:x} are lost, and so are removals; repeat those changes\n"
-             "cluster: it starts at feature level {}, and takes its members, groups and weights from the configuration "
-             "files\n",
-             survivor.tree().access().size(), zxid, survivor.node().state().feature_level());
+             "cluster: it takes its members, groups and weights from the configuration files\n",
+             survivor.tree().access().size(), zxid);
 }
 
 }  // namespace quorate::recovery
