@@ -58,6 +58,11 @@ std::int32_t Request::watch_argument() const {
   return reader.read_int();
 }
 
+bool Request::adapt_to(bool has_extensions) {
+  is_unpaged = !has_extensions && opcode == wire::Opcode::get_children_page;
+  return has_extensions || is_unpaged;
+}
+
 zk::Error Request::error(zk::Code code, std::string_view why) const {
   const std::string_view path = server_path();
   const wire::OpcodeInfo* info = wire::find_opcode(std::to_underlying(opcode));

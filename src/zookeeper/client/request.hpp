@@ -75,6 +75,9 @@ struct Request {
   [[nodiscard]] std::string_view server_path() const;
   // The mode of an addWatch, or the type of a removeWatches.
   [[nodiscard]] std::int32_t watch_argument() const;
+  // Returns whether this Quorate-only request can be sent to a server with or without the extensions (H-407). Without
+  // them, a page of children is asked for as a whole list.
+  [[nodiscard]] bool adapt_to(bool has_extensions);
   // An error whose message starts with the request's path, or else with the operation's name.
   [[nodiscard]] zk::Error error(zk::Code code, std::string_view why) const;
 };

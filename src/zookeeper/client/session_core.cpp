@@ -136,8 +136,7 @@ bool SessionCore::can_send() const {
          link_.output().size() < unsent_bytes_max && link_.extensions() != ServerLink::Extensions::asked;
 }
 
-// Checks that the server supports the next, Quorate-only request. It would disconnect on an unknown opcode
-// (H-407). A page of children is instead asked for as a whole list.
+// Checks that the server supports the next, Quorate-only request. It would disconnect on an unknown opcode.
 bool SessionCore::clear_extension() {
   if (link_.extensions() == ServerLink::Extensions::unknown) {
     link_.set_extensions(ServerLink::Extensions::asked);
@@ -150,16 +149,12 @@ bool SessionCore::clear_extension() {
         {.opcode = wire::Opcode::get_children, .body = wire::encode_read(wire::extensions_path, false), .done = done});
     return false;
   }
-  const bool is_offered = link_.extensions() == ServerLink::Extensions::present;
-  if (Request& next = calls_.next_waiting(); next.opcode == wire::Opcode::get_children_page) {
-    next.is_unpaged = !is_offered;
-    return true;
-  }
-  if (!is_offered) {
+  const bool can_go = calls_.next_waiting().adapt_to(link_.extensions() == ServerLink::Extensions::present);
+  if (!can_go) {
     Request request = calls_.pop_waiting();
     fail(request, zk::Code::unimplemented, last_change_.server + " is not a Quorate server");
   }
-  return is_offered;
+  return can_go;
 }
 
 void SessionCore::send_waiting() {

@@ -110,7 +110,9 @@ zk::Result<zk::Stat> save_edit(zk::Client& client, const znodes::Arguments& argu
   }
   // Try the sync twice. The first attempt fails if the session expired while the editor was open.
   zk::Result<void> synced = client.sync();
-  synced = synced ? synced : client.sync();
+  if (!synced) {
+    synced = client.sync();
+  }
   const zk::Result<zk::Stat> now = synced ? znodes::stat_of(client, arguments.path) : std::unexpected(synced.error());
   if (now && (now->czxid != before.stat.czxid || now->version != before.stat.version)) {
     return zk::error(zk::Code::bad_version,
