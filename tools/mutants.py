@@ -114,7 +114,7 @@ class Mutant:
         return [*program, *DAMAGE_OPTIONS] if re.search(r"R-[17]27", self.rule) else program
 
     def simulator(self):
-        """Versions differ only where a binary knows more than the first feature level. Only rsm_test runs the library."""
+        """Only quorate_next raises both to level 13 and beyond it. Only rsm_test runs the library."""
         if LIBRARY_RULES.search(self.rule):
             return None
         return "test/quorate_next" if "R-121" in self.rule else "quorate"

@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "replicated_log/formats/feature_level.hpp"
 #include "replicated_log/raft/describe.hpp"
 #include "simulation/sim/checkers/majority.hpp"
 #include "simulation/sim/cluster/goals.hpp"
@@ -404,7 +405,12 @@ std::string World::why_not_converged() const {
       return work;
     }
   }
-  return {};
+  // the level rises as far as the members allow, but never to one below the base level.
+  const bool is_held =
+      std::ranges::any_of(company(), [this](NodeId id) { return servers_[raw(id) - 1]->holds_level(); });
+  const std::uint32_t allowed = is_held ? plan_.knobs.held_level : formats::known_feature_level();
+  const bool is_due = allowed >= formats::base_feature_level && leading->node().state().feature_level() < allowed;
+  return is_due ? "the feature level has not risen" : "";
 }
 
 std::vector<NodeId> World::company() const {
@@ -522,15 +528,10 @@ Report World::report() {
   workload_->add_to(report);
   liveness_->add_to(report);
   const auto count = [&report](const char* goal, std::uint64_t times) { report.goals[goal] += times; };
-  std::uint64_t raised_levels = 0;
   for (const auto& server : servers_) {
     const Counters& counters = server->counters();
-    raised_levels += counters.raised_levels;
     count_goals(counters, plan_.program, report.goals);
     count_strikes(std::as_const(*server).disk(), report.goals);
-  }
-  if (plan_.program == ProgramKind::replica && formats::known_feature_level() > formats::first_feature_level) {
-    count("rises of the feature level", raised_levels);
   }
   count("clusters that damage has ended", is_ended_ ? 1 : 0);
   count("waits that only the operator could end", nemesis_->awaits_operator() ? 1 : 0);

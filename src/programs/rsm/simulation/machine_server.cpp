@@ -34,23 +34,13 @@ void MachineServer::boot(host::StartOptions& options, sim::Counters& /*counters*
   // A sole voter must not wait for the other listed voters, because nothing in this program adds them.
   options.cluster.is_told_to_found = true;
   if (host_->has_files()) {
-    set_version(formats::attachments_level);
     host_->forget();
   }
 }
 
-void MachineServer::configure(host::PeerOptions& options) {
-  if (host_->has_files()) {
-    options.supported_level = formats::attachments_level;
-  }
-}
-
-// A pending feature level and unnoticed damage both count as unfinished work, because they would cause activity when
-// the cluster must be idle at the end of a run.
+// Unnoticed damage counts as unfinished work, because it would cause activity when the cluster must be idle at the end
+// of a run.
 std::string MachineServer::unfinished_membership_work() const {
-  if (machine_->awaits_feature_level()) {
-    return fmt::format("member {} waits for the feature level of attachments", raw(id()));
-  }
   const Index newest = storage().newest_snapshot();
   if (!host_->has_files() || !wear().faults.is_damaged || newest == Index{}) {
     return {};

@@ -29,7 +29,6 @@ class MachineServer final : public sim::Server {
   [[nodiscard]] const formats::ContentFormat& format() const override { return content_format; }
   [[nodiscard]] std::string unfinished_membership_work() const override;
   void boot(host::StartOptions& options, sim::Counters& counters) override;
-  void configure(host::PeerOptions& options) override;
   formats::SnapshotSink sink() override;
   node::Node& begin(sim::Restart restart, sim::Counters& counters) override;
   void apply_all() override {}  // As in a real member, the tasks run after the turn's work on a snapshot.

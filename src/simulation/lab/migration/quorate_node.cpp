@@ -59,9 +59,6 @@ void QuorateNode::start() {
   config.term_start.leader = node_id(number_);
   replica_ = std::make_unique<replica::Replica>(config, restore_from(disk_, stage_.servers), Prng(random().next_u64()));
   replica_->attach(0, mail_, watches_);
-  for (Id other = 1; other <= stage_.servers; ++other) {
-    replica_->node().levels().set_member_level(node_id(other), formats::migration_level);
-  }
   set_timer("tick", ms(1));
 }
 

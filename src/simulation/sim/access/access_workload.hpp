@@ -2,9 +2,7 @@
 
 #include <cstdint>
 #include <deque>
-#include <memory>
 
-#include "replicated_log/formats/feature_level.hpp"
 #include "simulation/sim/access/tenant.hpp"
 #include "simulation/sim/zookeeper/replica_workload.hpp"
 
@@ -15,13 +13,6 @@ class AccessWorkload final : public ReplicaWorkload {
  public:
   AccessWorkload(const Surroundings& around, std::uint64_t seed)
       : ReplicaWorkload(around, seed), seeds_(fork(seed, 103)) {}
-
-  std::unique_ptr<Server> make_server(NodeId id, raft::Configuration& founding, bool is_founder,
-                                      std::uint64_t seed) override {
-    std::unique_ptr<Server> server = ReplicaWorkload::make_server(id, founding, is_founder, seed);
-    server->set_version(formats::access_level);
-    return server;
-  }
 
   void begin() override {
     ReplicaWorkload::begin();

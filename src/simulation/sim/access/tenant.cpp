@@ -130,6 +130,13 @@ void Tenant::check_reply(ByteView payload) {
   changes_ += asked.opcode == wire::Opcode::change_access && status == ok ? 1U : 0U;
   refusals_ += status == no_auth ? 1U : 0U;
   refused_logins_ += status == auth_failed ? 1U : 0U;
+  early_changes_ += status == unimplemented ? 1U : 0U;
+  // only an upgrade may keep a feature from a client.
+  if (society_.around.knobs.scenario != Scenario::upgrade && society_.around.judges.checks("R-121") &&
+      status == unimplemented) {
+    society_.around.judges.violate(
+        "R-121", fmt::format("server {} refuses {} as unimplemented", raw(server_->id()), info_of(asked.opcode).name));
+  }
   const Written* const written = society_.chronicle.find(zxid);
   const bool is_logged = written != nullptr && written->session == session_ && written->xid == asked.xid;
   const bool is_read = !asked.path.empty() && (status == ok || status == no_node || status == no_auth);
@@ -157,6 +164,7 @@ tree::Status Tenant::expected_of_read(const Asked& asked, Zxid zxid) const {
 
 void Tenant::add_to(Report& report) const {
   report.goals["access rules changed"] += changes_;
+  report.goals["access rules refused until the feature level has risen"] += early_changes_;
   report.goals["requests refused by access rules"] += refusals_;
   report.goals["revoked logins refused"] += refused_logins_;
 }

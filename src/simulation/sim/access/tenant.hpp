@@ -47,6 +47,7 @@ class Tenant final : public ClientEnd {
   std::int32_t last_xid_ = 0;
   std::deque<Asked> unanswered_;
   std::uint64_t changes_ = 0;
+  std::uint64_t early_changes_ = 0;
   std::uint64_t refusals_ = 0;
   std::uint64_t refused_logins_ = 0;
 };

@@ -36,12 +36,11 @@ class MachineSet {
   std::uint32_t bits_ = 0;
 };
 
-// The configuration file and the binary that are installed on a machine. A process reads them when it starts.
+// The configuration file that is installed on a machine. A process reads it when it starts.
 struct Deployment {
-  MachineSet listed;            // The machines that have a server line in the file.
-  MachineSet moved;             // The machines that the file lists under their alternative host name (place.hpp).
-  MachineSet observers = {};    // The machines that the file lists as observers.
-  bool is_old_release = false;  // The binary is too old to report its server list to the leader.
+  MachineSet listed;          // The machines that have a server line in the file.
+  MachineSet moved;           // The machines that the file lists under their alternative host name (place.hpp).
+  MachineSet observers = {};  // The machines that the file lists as observers.
   // A running process picks up changes to `listed` without a restart, even its own removal.
   bool is_reloaded = false;
   std::optional<QuorumGroups> groups = {};  // If it is unset, the file keeps those of Knobs::groups.

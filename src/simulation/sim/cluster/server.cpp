@@ -44,11 +44,12 @@ Server::Server(NodeId id, const Surroundings& around, raft::Configuration& found
       prng_(seed),
       clock_(draw_uptime_us(prng_)),
       incarnation_(raw(id)),
+      is_upgraded_(around.knobs.scenario != Scenario::upgrade),
+      has_always_held_level_(!is_upgraded_),
       conduct_(around.judges) {
   if (is_founder) {
     around_.judges.begins_at(id, around_.knobs.first_term);
   }
-  set_version(around_.knobs.scenario == Scenario::upgrade ? 1 : 1 + static_cast<std::uint32_t>(seed % 2));
   if (around_.knobs.mixes_priorities && seed % 3 == 0) {
     priority_ = 1 + static_cast<unsigned>(seed % raft::priority_default);
   }
@@ -212,10 +213,8 @@ void Server::become(std::uint64_t incarnation) {
   conduct_ = Conduct(around_.judges);
 }
 
-void Server::set_version(std::uint32_t feature_level) {
-  // An older release does not start with group lines. Where the files are edited, the upgrade comes with those lines.
-  const bool needs_groups = around_.knobs.has_groups && (around_.knobs.scenario != Scenario::files || deployment_);
-  version_ = needs_groups ? formats::groups_level : std::min(feature_level, formats::known_feature_level());
+bool Server::holds_level() const {
+  return process_->holds_level;
 }
 
 // ---- Requests of operators.
@@ -286,7 +285,7 @@ void Server::run_turn(host::Member::Wakeup wakeup) {
   process.member->turn(wakeup);
   process.is_in_turn = false;
   process.transport->trace_unsent();
-  if (has_met_fate() || !agree_on_version()) {
+  if (has_met_fate() || exit_if_too_old()) {
     return;
   }
   if (process.member->is_over()) {
@@ -399,9 +398,6 @@ void Server::tick(MonoTime /*now*/) {
     std::ranges::rotate(wear_.marked, wear_.marked.begin() + 1);
     wear_.marked.back() = *process_->next_marked;
   }
-  process_->is_too_old = std::ranges::any_of(*machines_, [this](const auto& other) {
-    return other->is_serving() && other->node().state().feature_level() > process_->version;
-  });
 }
 
 // ---- Hooks that feed the checkers.

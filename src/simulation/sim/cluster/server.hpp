@@ -13,7 +13,6 @@
 #include <string>
 #include <vector>
 
-#include "replicated_log/formats/feature_level.hpp"
 #include "replicated_log/host/common/report_exchange.hpp"
 #include "replicated_log/host/disk/disk_environment.hpp"
 #include "replicated_log/host/disk/storage_service.hpp"
@@ -124,11 +123,11 @@ class Server : private host::DiskEnvironment,
   void set_speed(std::int64_t percent) { speed_percent_ = percent; }
   // While this is set, the server has no file descriptor for a new client (F-208).
   void set_crowded(bool is_crowded) { is_crowded_ = is_crowded; }
-  // Sets the highest feature level that the server supports from its next start on (F-207). It is capped at the level
-  // of this binary.
-  void set_version(std::uint32_t feature_level);
-  // Installs a configuration file and a binary, which the server uses when it next starts (F-507). Until the first
-  // call, the server uses the run's initial file and binary.
+  // F-207: sets whether the server's next processes allow every feature level, or only Knobs::held_level. Only
+  // Scenario::upgrade has servers that are not upgraded.
+  void set_upgraded(bool is_upgraded) { is_upgraded_ = is_upgraded; }
+  // Installs a configuration file, which the server uses when it next starts (F-507). Until the first call, the server
+  // uses the run's initial file.
   void deploy(const Deployment& deployment) { deployment_ = deployment; }
   [[nodiscard]] const std::optional<Deployment>& deployment() const { return deployment_; }
   // Lets the server start again after a transient fault, which may have made it refuse to start.
@@ -166,13 +165,13 @@ class Server : private host::DiskEnvironment,
   [[nodiscard]] bool is_of_successor() const;
   [[nodiscard]] const host::StorageService& storage() const;  // The server must be up.
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
-  // Returns the highest feature level that the server's binary supports.
-  [[nodiscard]] std::uint32_t version() const { return version_; }
+  // Returns whether the process keeps the feature level from rising above Knobs::held_level. The server must be up.
+  [[nodiscard]] bool holds_level() const;
   // Describes the automatic membership changes that are still pending, or returns an empty string. The server must be
   // up.
   [[nodiscard]] virtual std::string unfinished_membership_work() const { return {}; }
-  // Returns the highest feature level supported by any binary that has run on this machine.
-  [[nodiscard]] std::uint32_t newest_version() const { return newest_version_; }
+  // Returns whether no process on this machine has allowed a level above Knobs::held_level.
+  [[nodiscard]] bool has_always_held_level() const { return has_always_held_level_; }
   // Returns the server lines of the deployment's file, or those of the initial file if there is no deployment.
   [[nodiscard]] std::vector<formats::ServerLine> server_lines(const std::optional<Deployment>& deployment) const;
   [[nodiscard]] std::vector<formats::ServerLine> all_server_lines() const;
@@ -200,8 +199,6 @@ class Server : private host::DiskEnvironment,
   virtual formats::SnapshotSink sink() = 0;
   // Called when the data has been recovered. The returned node must live until ended().
   virtual node::Node& begin(Restart restart, Counters& counters) = 0;
-  // Lets the application change the options of the peer layer.
-  virtual void configure(host::PeerOptions& /*options*/) {}
   // See host::StartEnvironment. Only the `replica` program continues after an operator has accepted a loss.
   virtual Result<void> rescue(node::StoredLog&& /*stored*/, const node::NewCluster& /*cluster*/,
                               const node::WriteFirstSnapshot& /*write*/) {
@@ -298,7 +295,7 @@ class Server : private host::DiskEnvironment,
   void watch_repair();
 
   // Ending a process.
-  [[nodiscard]] bool agree_on_version();
+  [[nodiscard]] bool exit_if_too_old();
   void end_member();
   void judge_handover() const;
   void stop_diverged(const node::Divergence& divergence);
@@ -351,8 +348,8 @@ class Server : private host::DiskEnvironment,
   std::optional<Deployment> deployment_;
   std::uint64_t recalled_ = 0;  // The last incarnation that was told to set its data aside and rejoin.
   unsigned priority_ = raft::priority_default;
-  std::uint32_t version_ = formats::first_feature_level;
-  std::uint32_t newest_version_ = 0;
+  bool is_upgraded_;
+  bool has_always_held_level_;
   MonoTime paused_until_{};
   std::int64_t flush_lag_us_ = 0;
   bool has_had_flush_lag_ = false;

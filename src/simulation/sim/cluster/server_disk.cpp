@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "replicated_log/formats/entry/configuration.hpp"
+#include "replicated_log/formats/feature_level.hpp"
 #include "replicated_log/host/startup/cluster_record.hpp"
 #include "replicated_log/raft/describe.hpp"
 #include "simulation/sim/cluster/machine_start.hpp"
@@ -228,7 +229,6 @@ host::PeerOptions Server::peer_options() {
   };
   options.cluster.groups = listed_groups();
   options.slow_round_trip_us = around_.knobs.has_slow_links ? 0 : options.slow_round_trip_us;
-  options.versions.highest = around_.knobs.protocol_version(lives_ + raw(id_), version_);
   options.cluster.heartbeat_ms = timing().heartbeat_us / 1000;
   options.cluster.election_ms = timing().election_us / 1000;
   options.cluster.report_exchange = report_exchange_;
@@ -365,9 +365,12 @@ void Server::begin_process(host::OpenedData data) {
     log.hard_state.term = std::max(log.hard_state.term, is_founder_ ? knobs.first_term : Term{});
   }
   process_ = std::make_unique<Process>();
-  process_->version = version_;
+  process_->holds_level = !is_upgraded_;
+  // Every release that can run beside this one reads the base level, so only a pin holds a cluster below it.
+  process_->is_earlier_release = !is_upgraded_ && knobs.held_level >= formats::base_feature_level && raw(id_) % 2 == 1;
+  restart.config.pinned_level = is_upgraded_ || process_->is_earlier_release ? 0 : knobs.held_level;
+  has_always_held_level_ = has_always_held_level_ && !is_upgraded_;
   process_->snapshots_at_start = count_snapshots(disk_);
-  newest_version_ = std::max(newest_version_, version_);
   (void)around_.judges.recovered(id_, log, wear_.faults.is_damaged);
   counters_.cuts += log.loss ? 1U : 0U;
   wear_.reach = log.loss ? wear_.reach : raft::LogId{};
@@ -402,9 +405,7 @@ void Server::begin_member(const paxos::Cluster& cluster) {
   process.checker.emplace(around_,
                           MemberChecker::Subject{*process.node, transport, clock_, paused_until_, conduct_, counters_});
   host::PeerOptions options = peer_options();
-  options.supported_level =
-      around_.knobs.has_groups || around_.knobs.is_routine ? version_ : formats::first_feature_level;
-  configure(options);
+  options.supported_level = process.is_earlier_release ? around_.knobs.held_level : options.supported_level;
   process.member.emplace(host::Member::Parts{*process.node, *process.storage, *this, *this, *this, &transport}, options,
                          cluster);
   process.timer.emplace(around_.scheduler, [this] { run_turn(timeout); });

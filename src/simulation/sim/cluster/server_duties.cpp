@@ -11,25 +11,18 @@
 
 namespace quorate::sim {
 
-// returns false if the cluster's feature level is too new for this version. The process then exits, and restarts
-// in the newer version.
-bool Server::agree_on_version() {
-  Process& process = *process_;
-  const std::uint32_t level = process.node->state().feature_level();
-  if (level > process.version || process.is_too_old) {
-    tell("exits", "the cluster has gone on to a newer version");
-    for (const auto& other : *machines_) {
-      if (other->is_serving()) {
-        version_ = std::max(version_, other->node().state().feature_level());
-      }
-    }
-    crash(false);
+// ends the process and returns true if the feature level has risen above what its release can read. That happens
+// if the server went back too late. The operator then upgrades it again.
+bool Server::exit_if_too_old() {
+  const auto has_risen = [this](const auto& server) {
+    return server->is_serving() && server->node().state().feature_level() > around_.knobs.held_level;
+  };
+  if (!process_->is_earlier_release || std::ranges::none_of(*machines_, has_risen)) {
     return false;
   }
-  if (const std::uint32_t before = std::exchange(process.feature_level, level);
-      before != 0 && level > before && core().role() == raft::Role::leader) {
-    ++counters_.raised_levels;
-  }
+  tell("exits", "the cluster has gone on to a newer version");
+  is_upgraded_ = true;
+  crash(false);
   return true;
 }
 

@@ -42,9 +42,9 @@ struct Server::Process {
   bool has_missed_turn = false;            // New input arrived during the current turn.
   std::optional<MonoTime> stop_requested;  // When a graceful stop was requested, on the machine's clock.
   bool is_second_host = false;
-  std::uint32_t version = 0;
-  std::uint32_t feature_level = 0;  // The cluster's feature level after the last turn of the event loop.
-  bool is_too_old = false;          // Another server uses a feature level that this version lacks.
+  // Until its upgrade, a server holds the feature level by a pin, or by being a release that lacks the higher levels.
+  bool holds_level = false;
+  bool is_earlier_release = false;
 
   std::optional<raft::SnapshotId> staging;  // The snapshot that is being received from a peer.
   bool has_refused_snapshot = false;        // A transfer has failed, and the next one has not begun.

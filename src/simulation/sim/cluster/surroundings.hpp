@@ -62,7 +62,6 @@ struct Counters {
   std::uint64_t early_reads = 0;           // Reads at a leader that had not yet committed in its term.
   // Received Raft messages, indexed by the receiver's role and then by the kind of message.
   std::array<std::array<std::uint64_t, std::variant_size_v<raft::Message>>, 3> messages{};
-  std::uint64_t raised_levels = 0;      // Increases of the feature level.
   std::uint64_t foreign_messages = 0;   // Messages with a member's id but a different incarnation.
   std::uint64_t last_witnesses = 0;     // Exits because the other servers had lost committed entries.
   std::uint64_t refused_strangers = 0;  // Messages of another cluster.
@@ -76,8 +75,6 @@ struct Counters {
   // Rounds in which a member's address was taken from the log instead of the configuration file.
   std::uint64_t logged_address_rounds = 0;
   std::uint64_t forming_rounds = 0;
-  // Rounds in which the cluster's feature level was lower than the leader could have used.
-  std::uint64_t held_level_rounds = 0;
   std::uint64_t eviction_rounds = 0;  // Rounds in which clients were disconnected because the disk was full.
 };
 

@@ -28,10 +28,6 @@ std::unique_ptr<Server> HistoryWorkload::make_server(NodeId id, raft::Configurat
                                                      std::uint64_t seed) {
   auto server = std::make_unique<ReplicaServer>(id, stage_.around, founding, is_founder, seed, servers_, chronicle_);
   server->keep_history(*hosts_.emplace_back(std::make_unique<JournalHost>(stage_, Prng(prng_.next_u64()))));
-  if (stage_.around.knobs.scenario != Scenario::upgrade) {
-    server->set_version(stage_.around.knobs.has_wide_counters ? formats::wide_counters_level
-                                                              : formats::imported_stats_level);
-  }
   servers_.push_back(server.get());
   return server;
 }

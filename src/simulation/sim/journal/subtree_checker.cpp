@@ -68,11 +68,10 @@ history::Subtree SubtreeChecker::lasting(const std::string& root) const {
   return subtree;
 }
 
-void SubtreeChecker::check_move(const std::string& from, const std::string& to, bool has_guards, bool has_succeeded) {
+void SubtreeChecker::check_move(const std::string& from, const std::string& to, bool has_succeeded) {
   (void)written_within("U-402", to, from);
   for_each_own_change([&](std::int64_t zxid, zk::ChangeType type, const std::string& path) {
-    if (type == zk::ChangeType::deleted && history::is_within(path, from) &&
-        !judges_.excuses("U-403", unless("no-guards", !has_guards))) {
+    if (type == zk::ChangeType::deleted && history::is_within(path, from)) {
       const zk::ZnodeImage* copy = log_.image_at(history::rebased(path, from, to), zxid);
       require(has_same_content(copy, *log_.image_at(path, zxid - 1)), "U-403", path,
               "has deleted a znode without an equal copy");
@@ -129,14 +128,13 @@ void SubtreeChecker::check_acl_change(const std::string& root, const zk::Acl& ac
   }
 }
 
-void SubtreeChecker::check_undo(const history::UndoPlan& plan, bool has_guards) {
+void SubtreeChecker::check_undo(const history::UndoPlan& plan) {
   for_each_own_change([&](std::int64_t zxid, zk::ChangeType type, const std::string& path) {
     const std::vector<history::UndoAction>& planned = type == zk::ChangeType::deleted ? plan.removals : plan.writes;
     const auto action = std::ranges::find(planned, path, &history::UndoAction::path);
     require(action != planned.end(), "H-504", path, "has changed a znode that is not in its plan");
     const bool loses_data = type == zk::ChangeType::deleted || type == zk::ChangeType::data_changed;
-    if (action != planned.end() && action->present != nullptr && loses_data &&
-        !judges_.excuses("H-504", unless("no-guards", !has_guards))) {
+    if (action != planned.end() && action->present != nullptr && loses_data) {
       const zk::ZnodeImage* lost = log_.image_at(path, zxid - 1);
       require(lost != nullptr && lost->czxid == action->present->czxid && lost->mzxid == action->present->mzxid,
               "H-504", path, "has overwritten a change that its plan has not seen");

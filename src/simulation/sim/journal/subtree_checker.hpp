@@ -20,14 +20,12 @@ class SubtreeChecker {
   SubtreeChecker(Judges& judges, const HistoryChecker& log, std::int64_t start, const std::set<std::int64_t>& sessions)
       : judges_(judges), log_(log), start_(start), sessions_(sessions) {}
 
-  // `has_guards` tells whether the server supports conditions beyond ZooKeeper's version check. Without them, a move
-  // cannot detect that a source znode got a new ACL or was recreated, so U-403 is not checked.
-  void check_move(const std::string& from, const std::string& to, bool has_guards, bool has_succeeded);
+  void check_move(const std::string& from, const std::string& to, bool has_succeeded);
   void check_copy(const std::string& from, const std::string& to, bool has_succeeded);
   void check_import(const history::Subtree& znodes, bool has_succeeded);
   void check_removal(const std::string& root, bool has_succeeded);
   void check_acl_change(const std::string& root, const zk::Acl& acl, bool has_succeeded);
-  void check_undo(const history::UndoPlan& plan, bool has_guards);
+  void check_undo(const history::UndoPlan& plan);
 
  private:
   using Visit = std::function<void(std::int64_t zxid, zk::ChangeType type, const std::string& path)>;

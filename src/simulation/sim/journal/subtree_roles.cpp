@@ -145,8 +145,8 @@ class SubtreeOperator final : public HistoryActor, private subtree::Host {
         stage_.subtrees.count(SubtreeGoal::move_stopped);
       }
       const SubtreeGoal goal = move.is_atomic() ? SubtreeGoal::moved_at_once : SubtreeGoal::moved_in_steps;
-      then_check(goal, [this, from, to](SubtreeChecker& checker, bool has_succeeded) {
-        checker.check_move(from, to, context_->has_guards(), has_succeeded);
+      then_check(goal, [from, to](SubtreeChecker& checker, bool has_succeeded) {
+        checker.check_move(from, to, has_succeeded);
       })(moved);
     });
   }
@@ -204,9 +204,7 @@ class SubtreeOperator final : public HistoryActor, private subtree::Host {
       }
     }
     make<subtree::Undo>(std::move(busy), plan_, /*is_forced=*/false)
-        .start(then_check(SubtreeGoal::undone, [this](SubtreeChecker& checker, bool) {
-          checker.check_undo(plan_, context_->has_guards());
-        }));
+        .start(then_check(SubtreeGoal::undone, [this](SubtreeChecker& checker, bool) { checker.check_undo(plan_); }));
   }
 
   std::set<std::int64_t> sessions_;

@@ -428,7 +428,7 @@ bool Nemesis::strike_process(const Fault& fault, Server& server) {
       until(fault.for_us, [&server] { server.set_crowded(false); });
       return true;
     case Fault::Kind::upgrade:
-      server.set_version(static_cast<std::uint32_t>(fault.amount));
+      server.set_upgraded(fault.amount == 0);
       restart(server, fault.for_us);
       return was_up;
     default:

@@ -121,9 +121,7 @@ bool Nemesis::relapse(Server& witness) {
   }
   const std::uint64_t lost = raw(witness.core().commit_index()) + prng_.below(spread);
   const bool answers = prng_.chance(1, 3);
-  // An older peer protocol has no standings, so it protects nothing.
-  const Index kept = around_.knobs.mixes_protocols ? Index{} : witness.core().commit_index();
-  around_.judges.expect_loss({.id = witness.id(), .commit = kept, .answers = answers});
+  around_.judges.expect_loss({.id = witness.id(), .commit = witness.core().commit_index(), .answers = answers});
   has_relapsed_ = true;
   for (const auto& server : servers_) {
     if (server.get() != &witness) {

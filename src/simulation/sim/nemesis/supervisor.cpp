@@ -36,20 +36,11 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
   if (!next) {
     return false;
   }
-  const auto insert_somewhere = [&](Step step) {
-    steps_.insert(steps_.begin() + static_cast<std::ptrdiff_t>(prng.below(steps_.size() + 1)), step);
-  };
-  std::vector<Step> upgrades;
   for (const auto& server : servers_) {
     if (listed_.contains(server->id()) || next->contains(server->id())) {
-      const bool is_old_release = !is_reloading_ && next->contains(server->id()) && prng.chance(1, 8);
-      insert_somewhere({.server = server->id(), .is_old_release = is_old_release});
-      if (is_old_release) {
-        upgrades.push_back({.server = server->id()});
-      }
+      add_step(server->id(), prng);
     }
   }
-  steps_.insert(steps_.begin(), upgrades.begin(), upgrades.end());
   const NodeId mover{1 + static_cast<std::uint32_t>(prng.below(servers_.size()))};
   if (!is_reloading_ && listed_.contains(mover) && next->contains(mover)) {
     if (moved_.contains(mover)) {
@@ -64,12 +55,16 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
   return true;
 }
 
-// the first edit also upgrades each server, so it needs restarts.
+void Supervisor::add_step(NodeId id, Prng& prng) {
+  steps_.insert(steps_.begin() + static_cast<std::ptrdiff_t>(prng.below(steps_.size() + 1)), id);
+}
+
+// edits the groups and weights.
 void Supervisor::regroup(const raft::Configuration& current, Prng& prng) {
-  is_reloading_ = groups_ && prng.chance(1, 3);
+  is_reloading_ = prng.chance(1, 3);
   groups_ = draw_groups(raft::incoming_quorums(current).voters, prng);
   for (const raft::Member& member : current.members) {
-    steps_.insert(steps_.begin() + static_cast<std::ptrdiff_t>(prng.below(steps_.size() + 1)), {.server = member.id});
+    add_step(member.id, prng);
   }
 }
 
@@ -98,12 +93,12 @@ void Supervisor::roll(std::int64_t pace_us) {
 }
 
 void Supervisor::take_step() {
-  const Step step = steps_.back();
+  const NodeId id = steps_.back();
   steps_.pop_back();
-  Server& server = *servers_[raw(step.server) - 1];
+  Server& server = *servers_[raw(id) - 1];
   if (is_reloading_) {
-    around_.trace.event(step.server, "files", "edited without a restart");
-    off_.erase(step.server);
+    around_.trace.event(id, "files", "edited without a restart");
+    off_.erase(id);
     // A changed address cannot be reloaded, so it needs a restart. This happens if a server moved while this machine
     // was outside the cluster.
     const bool has_edited_line = server.deployment().value_or(Deployment{}).moved != moved_;
@@ -113,18 +108,13 @@ void Supervisor::take_step() {
     }
     return;
   }
-  if (listed_.contains(step.server)) {
-    around_.trace.event(step.server, "files", step.is_old_release ? "edited, old release" : "edited");
-    off_.erase(step.server);
-    server.deploy({.listed = listed_,
-                   .moved = moved_,
-                   .observers = observers_,
-                   .is_old_release = step.is_old_release,
-                   .groups = groups_});
-    server.set_version(groups_ ? formats::groups_level : server.version());
+  if (listed_.contains(id)) {
+    around_.trace.event(id, "files", "edited");
+    off_.erase(id);
+    server.deploy({.listed = listed_, .moved = moved_, .observers = observers_, .groups = groups_});
   } else {
-    around_.trace.event(step.server, "files", "switched off");
-    off_.insert(step.server);
+    around_.trace.event(id, "files", "switched off");
+    off_.insert(id);
   }
   stop_(server);
 }

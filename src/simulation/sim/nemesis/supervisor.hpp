@@ -31,7 +31,7 @@ class Supervisor {
   bool edit(const raft::Configuration& current, std::uint64_t seed, std::int64_t pace_us);
   // Restarts the server on its second host. Only its own file is edited.
   void move(Server& server);
-  // Completes the edit under way at once, and upgrades servers of the old release.
+  // Completes the edit under way at once.
   void finish();
 
   [[nodiscard]] bool is_rolling() const { return !steps_.empty(); }
@@ -44,12 +44,9 @@ class Supervisor {
   [[nodiscard]] bool is_switched_off(NodeId id) const { return off_.contains(id); }
 
  private:
-  struct Step {
-    NodeId server{};
-    bool is_old_release = false;
-  };
   [[nodiscard]] MachineSet draw_observers(Prng& prng) const;
   void regroup(const raft::Configuration& current, Prng& prng);
+  void add_step(NodeId id, Prng& prng);
   void roll(std::int64_t pace_us);
   void take_step();
 
@@ -62,7 +59,7 @@ class Supervisor {
   MachineSet off_;
   std::optional<QuorumGroups> groups_;  // It is unset until the first edit of the groups.
   bool is_reloading_ = false;           // The servers reload the current edit without a restart.
-  std::vector<Step> steps_;             // The remaining steps in reverse order, so the next one is at the back.
+  std::vector<NodeId> steps_;           // The servers that still wait for the edit. The next one is at the back.
 };
 
 }  // namespace quorate::sim

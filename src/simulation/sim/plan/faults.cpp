@@ -72,7 +72,7 @@ constexpr std::array crash_rates{
     Rate{Kind::snapshot, 5 * second, 0, 0, 0, 0},
     Rate{Kind::starve, 15 * second, second, 10 * second, 5 * ms, 600 * ms},
     Rate{Kind::crowded, 20 * second, 100 * ms, 8 * second, 0, 0},
-    Rate{Kind::upgrade, 12 * second, 10 * ms, second, 1, 4},
+    Rate{Kind::upgrade, 12 * second, 10 * ms, second, 0, 0},
     Rate{Kind::pause, 90 * second, 10 * second, 60 * second, 0, 0},
     Rate{Kind::uneven, 25 * second, second, 10 * second, 10, 100},
     Rate{Kind::uneven, 40 * second, second, 10 * second, 100, 1000},
@@ -424,7 +424,7 @@ const std::vector<ProfileInfo>& profiles() {
       {"calm", "no faults; the leader never changes"},
       {"network", "loss, delay, duplication, reordering, slow links, damaged frames"},
       {"partitions", "partitions of every shape: one-way, two-way, flapping, undetected"},
-      {"crashes", "process crashes, pauses, starvation, restart loops, version changes, leadership transfers"},
+      {"crashes", "process crashes, pauses, starvation, restart loops, clean restarts, leadership transfers"},
       {"power", "power loss on one or all machines, which drops unflushed writes"},
       {"disks", "slow, failing, full and read-only disks"},
       {"rot", "damaged and deleted files, lost disks and flipped memory, while one good copy of each write remains"},
@@ -435,7 +435,7 @@ const std::vector<ProfileInfo>& profiles() {
       {"episodes", "one bad server or link at a time: each may cause at most one leader change"},
       {"swarm", "a random mix of faults, with 1 to 7 servers and unusual settings"},
       {"scenes", "fault combinations aimed at single rules: late responses, interrupted membership changes"},
-      {"routine", "an operator moves directories, restarts, upgrades and resizes; nothing may stop or resync"},
+      {"routine", "an operator moves directories, restarts and resizes; nothing may stop or resync"},
   };
   return list;
 }
@@ -464,12 +464,13 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
     // The programs that use the client library get the same servers and faults as the `replica` program.
     plan.program = options.program == ProgramKind::registers ? options.program : ProgramKind::replica;
     draw_cluster(prng, plan);
-    draw_membership_scenario(plan);
+    draw_membership_scenario(plan, /*may_upgrade=*/options.program == ProgramKind::replica);
     draw_quorum_scenario(plan, options.may_have_groups);
-    plan.knobs.has_wide_counters = options.program == ProgramKind::history && plan.seed % 3 == 0 &&
-                                   !plan.knobs.has_groups && plan.knobs.scenario != Scenario::upgrade;
-    plan.knobs.has_grants = options.program == ProgramKind::replica && plan.seed % 5 == 2 && !plan.knobs.has_groups &&
-                            plan.knobs.scenario == Scenario::none && !plan.knobs.has_old_server;
+    plan.knobs.has_wide_counters = options.program == ProgramKind::history && plan.seed % 3 == 0;
+    // In an upgrade, the changes of access rules are the requests that have to wait for the feature level.
+    plan.knobs.has_grants =
+        options.program == ProgramKind::replica && !plan.knobs.has_groups && !plan.knobs.has_keeper_extensions &&
+        (plan.knobs.scenario == Scenario::upgrade || (plan.knobs.scenario == Scenario::none && plan.seed % 5 == 2));
     plan.program = options.program;
   }
   std::ranges::sort(plan.faults, {},

@@ -58,7 +58,7 @@ struct Fault {
     starve,     // F-205: the process is paused repeatedly, for up to `amount` us each time.
     uneven,     // F-205: the process runs at `amount` per cent of its speed, and may be paused between turns.
     crowded,    // F-208: the process has no file descriptor left for a new client.
-    upgrade,    // F-207: the server restarts in the version that supports feature level `amount`.
+    upgrade,    // F-207: the server restarts cleanly in this release. With `amount` 1, it goes back instead.
     // Disks.
     slow_disk,   // F-308: each flush takes `amount` us longer.
     hung_disk,   // F-308: no write completes until the machine is rebooted.
@@ -108,7 +108,7 @@ struct Fault {
     // The tasks of the profile `routine`, each with `amount` as its seed.
     grow_old,     // The leadership changes about 256 times, and a sequence counter reaches its limit.
     move_disks,   // The directories of some members are copied to new disks.
-    restart_all,  // All members are restarted, and perhaps upgraded.
+    restart_all,  // All members are restarted.
     outage,       // The leader dies, and the others follow soon after the election.
     mistype,      // One member runs with too short an election timeout for a while.
     resize,       // Members are added and removed.

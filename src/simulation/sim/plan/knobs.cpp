@@ -3,21 +3,12 @@
 #include <algorithm>
 #include <array>
 
-#include "replicated_log/formats/feature_level.hpp"
-#include "replicated_log/formats/peer/peer_frame.hpp"
-
 namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t millisecond = 1000;
 
 }  // namespace
-
-std::uint16_t Knobs::protocol_version(std::uint64_t start, std::uint32_t feature_level) const {
-  const bool must_report_groups = scenario == Scenario::files && feature_level >= formats::groups_level;
-  const bool is_old = mixes_protocols && start % 3 == 0 && !must_report_groups;
-  return is_old ? formats::row_note_version : formats::known_versions.highest;
-}
 
 void draw_odd_knobs(Prng& prng, Knobs& knobs) {
   const auto sometimes = [&prng] { return prng.chance(1, 4); };
@@ -113,7 +104,6 @@ void draw_loops(std::uint64_t seed, bool has_users, Knobs& knobs) {
     knobs.tree_bytes_max = 1'000 * static_cast<std::size_t>(prng.between(20, 200));
   }
   knobs.has_keeper_extensions = has_users && seed % 5 == 4;
-  knobs.has_old_server = knobs.has_keeper_extensions && prng.chance(1, 5);
 }
 
 void draw_first_term(std::uint64_t seed, Knobs& knobs) {

@@ -18,7 +18,7 @@ enum class Scenario : std::uint8_t {
   none,
   files,      // F-507: reconfig is off, and a supervisor edits the server lines.
   imported,   // server 1 starts as the only voter. The other configured servers start with empty disks.
-  upgrade,    // F-207: every server starts with an old binary that supports only feature level 1.
+  upgrade,    // F-207: every server holds the feature level at Knobs::held_level until it is upgraded.
   bootstrap,  // empty servers run the bootstrap protocol, and each starts Raft as soon as it knows its cluster.
   restored,   // like `bootstrap`, but several servers hold a backup.
 };
@@ -55,6 +55,7 @@ struct Knobs {
   bool sets_acls = false;       // The clients change ACLs constantly.
   bool asks_for_leases = true;  // Some clients ask for reads that may rely on the leader's lease.
   Scenario scenario = Scenario::none;
+  std::uint32_t held_level = 0;      // In Scenario::upgrade, the highest feature level that a server allows at first.
   bool allows_single_voter = false;  // A reconfig may leave a single voter, as with standaloneEnabled=false.
   std::size_t tree_bytes_max = 0;    // F-208: writes that would grow the tree beyond this are refused. 0 is no limit.
 
@@ -62,12 +63,10 @@ struct Knobs {
   bool has_keeper_extensions = false;
   bool has_wide_counters = false;  // The servers with odd ids have wideSequenceCounters (S-250).
   bool has_grants = false;         // Some clients change the access rules, and use the paths that those guard.
-  bool has_old_server = false;     // Server 1 starts with a binary that is too old to support keeperExtensions.
 
-  bool has_groups = false;       // the voters get groups and weights, which change during the run.
-  QuorumGroups groups = {};      // Those of the first configuration files.
-  bool has_slow_links = false;   // Every link counts as slow, so the shortcuts of are always taken.
-  bool mixes_protocols = false;  // Some processes speak a peer protocol that lacks those shortcuts.
+  bool has_groups = false;      // the voters get groups and weights, which change during the run.
+  QuorumGroups groups = {};     // Those of the first configuration files.
+  bool has_slow_links = false;  // Every link counts as slow, so the shortcuts of are always taken.
 
   raft::Timing timing;
   Term first_term{};  // F-405: the initial members start in this term, as if the cluster were very old.
@@ -110,8 +109,6 @@ struct Knobs {
     snapshot_entries = 10;
     limits.tail_entries_max = 10;
   }
-  // Returns the peer protocol version of a process. `start` differs between servers, and from one start to the next.
-  [[nodiscard]] std::uint16_t protocol_version(std::uint64_t start, std::uint32_t feature_level) const;
   [[nodiscard]] bool lets_users_reconfig() const { return spares > 0 && scenario != Scenario::files && !is_routine; }
   [[nodiscard]] bool runs_bootstrap() const { return scenario >= Scenario::bootstrap; }
   // Returns how long a healthy cluster may take to answer: ten round trips and flushes, plus a heartbeat interval

@@ -48,7 +48,40 @@ void draw_full_disk(Prng& prng, Plan& plan) {
                               .amount = 20'000});
 }
 
-void draw_added_scenario(Plan& plan) {
+// F-207: upgrades the servers one at a time, in any order. In half of the runs one of them goes back, at the latest
+// just after the last upgrade, and is upgraded again at the end. In an eighth, one server is never upgraded.
+void draw_upgrade(Prng& prng, Plan& plan) {
+  Knobs& knobs = plan.knobs;
+  knobs.scenario = Scenario::upgrade;
+  // A pin below the base level keeps a new cluster at level 1. Only quorate_next has a choice here.
+  knobs.held_level =
+      static_cast<std::uint32_t>(prng.between(formats::base_feature_level, formats::known_feature_level())) - 1;
+  std::vector<Fault> steps;
+  for (std::uint32_t id = 1; id <= knobs.servers + knobs.learners; ++id) {
+    steps.insert(steps.begin() + prng.between(0, std::ssize(steps)),
+                 {.kind = Fault::Kind::upgrade, .server = NodeId{id}});
+  }
+  if (prng.chance(1, 2)) {
+    const std::int64_t position = prng.between(0, std::ssize(steps) - 1);
+    const Fault again = steps[static_cast<std::size_t>(position)];
+    steps.insert(steps.begin() + prng.between(position + 1, std::ssize(steps)),
+                 {.kind = Fault::Kind::upgrade, .server = again.server, .amount = 1});
+    steps.push_back(again);
+  }
+  if (prng.chance(1, 8)) {
+    steps.pop_back();
+  }
+  // The last slot has no step, so that the level can rise while the other faults still strike.
+  const std::int64_t slot_us = plan.safety_us / (std::ssize(steps) + 1);
+  for (std::int64_t begin_us = 0; Fault & step : steps) {
+    step.at_us = begin_us + prng.between(0, slot_us / 2);
+    step.for_us = prng.between(0, std::min<std::int64_t>(slot_us / 2, 3'000'000));
+    plan.faults.push_back(step);
+    begin_us += slot_us;
+  }
+}
+
+void draw_added_scenario(Plan& plan, bool may_upgrade) {
   Prng prng(plan.seed * 2 + 23'000'000'001);
   switch (prng.below(8)) {
     case 0:
@@ -60,12 +93,11 @@ void draw_added_scenario(Plan& plan) {
       plan.knobs.scenario = Scenario::imported;
       return draw_for_each_server(prng, plan, {.kind = Fault::Kind::kill, .for_us = plan.safety_us / 2});
     case 3:
-      plan.knobs.scenario = Scenario::upgrade;
-      return draw_for_each_server(prng, plan,
-                                  {.kind = Fault::Kind::upgrade,
-                                   .at_us = plan.safety_us - 1,
-                                   .for_us = 3'000'000,
-                                   .amount = formats::keeper_level});
+    case 4:
+      if (may_upgrade) {
+        return draw_upgrade(prng, plan);
+      }
+      [[fallthrough]];
     default:
       if (plan.profile == "network" && prng.chance(1, 2)) {
         draw_full_disk(prng, plan);
@@ -89,13 +121,13 @@ void draw_bootstrap(Plan& plan) {
 
 }  // namespace
 
-void draw_membership_scenario(Plan& plan) {
+void draw_membership_scenario(Plan& plan, bool may_upgrade) {
   constexpr std::array<std::string_view, 6> hosts{"network", "partitions", "crashes", "power", "disks", "clocks"};
   if (plan.program != ProgramKind::replica) {
     return draw_bootstrap(plan);
   }
   if (std::ranges::find(hosts, plan.profile) != hosts.end()) {
-    draw_added_scenario(plan);
+    draw_added_scenario(plan, may_upgrade);
   } else if (plan.knobs.spares > 0 && plan.profile != "scenes") {
     Prng prng(plan.seed * 2 + 19'000'000'001);
     if (prng.chance(1, 3)) {

@@ -10,10 +10,10 @@ namespace quorate::sim {
 // Adds a membership scenario to some plans of the `replica` program:
 // - With spare machines, a third of the runs change members by editing configuration files. The others use reconfig,
 //   and half of those allow a single voter.
-// - In profiles without membership changes or data loss, half of the runs get one of four scenarios: file edits,
-//   address changes by reconfig, an import, or a rolling upgrade.
+// - In profiles without membership changes or data loss, an eighth of the runs each get file edits, address changes by
+//   reconfig or an import. With `may_upgrade`, a quarter get a rolling upgrade.
 // - In half of the remaining runs of the profile `network`, a disk stays full until its server disconnects its clients.
 // A plan that gets no scenario may begin with the bootstrap protocol instead, in any program.
-void draw_membership_scenario(Plan& plan);
+void draw_membership_scenario(Plan& plan, bool may_upgrade);
 
 }  // namespace quorate::sim

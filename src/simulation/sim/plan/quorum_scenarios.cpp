@@ -57,7 +57,6 @@ void draw_quorum_scenario(Plan& plan, bool may_have_groups) {
   Prng prng(plan.seed * 2 + 41'000'000'001);
   Knobs& knobs = plan.knobs;
   knobs.has_slow_links = prng.chance(2, 3);
-  knobs.mixes_protocols = prng.chance(1, 3);
   if (knobs.has_slow_links && knobs.servers > 3 && plan.profile == "rot") {
     draw_lone_acknowledgement(prng, plan);
   }

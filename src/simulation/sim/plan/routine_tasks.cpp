@@ -22,7 +22,6 @@ void draw_routine_knobs(Prng& prng, Plan& plan) {
   knobs.requests_per_second = 30;  // The tasks take long, and need no heavy load.
   draw_loops(plan.seed, plan.program == ProgramKind::replica, knobs);
   knobs.tree_bytes_max = 0;
-  knobs.has_old_server = false;
 }
 
 }  // namespace

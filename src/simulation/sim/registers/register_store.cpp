@@ -54,9 +54,12 @@ Result<void> check_command(ByteView bytes, formats::EntryFacts& facts) {
   const bool is_write = facts.command.kind == formats::opaque_kind;
   facts.is_essential = !is_write;
   facts.may_be_forwarded = true;
-  const bool is_of_node =
-      facts.command.kind == formats::abandoned_kind || facts.command.kind == formats::raise_level_kind;
-  const bool is_valid = is_write ? body->size() >= write_bytes : is_of_node;
+  if (facts.command.kind == formats::raise_level_kind) {
+    const Result<std::uint32_t> level = formats::decode_feature_level(*body);
+    facts.feature_level = level.value_or(0);
+    return level ? Result<void>() : std::unexpected(level.error());
+  }
+  const bool is_valid = is_write ? body->size() >= write_bytes : facts.command.kind == formats::abandoned_kind;
   return is_valid ? Result<void>() : corrupt("a command is not a register write");
 }
 

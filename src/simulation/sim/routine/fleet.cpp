@@ -133,12 +133,6 @@ void Fleet::trust_copy(NodeId id) {
   }
 }
 
-void Fleet::install(std::uint32_t feature_level) {
-  for (Server* const server : servers_) {
-    server->set_version(feature_level);
-  }
-}
-
 void Fleet::wait(std::int64_t microseconds) {
   run_for_(microseconds);
 }

@@ -70,8 +70,6 @@ class Fleet {
   void move_directory(NodeId id);
   // Tells the stopped server that its copied directory is current.
   void trust_copy(NodeId id);
-  // Installs this release on every machine. A server runs it from its next start on.
-  void install(std::uint32_t feature_level);
 
   void wait(std::int64_t microseconds);
   // Returns whether `is_done` has become true within the limit.

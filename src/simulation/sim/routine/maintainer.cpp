@@ -5,7 +5,6 @@
 #include <string>
 #include <tuple>
 
-#include "replicated_log/formats/feature_level.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/wire/zookeeper/access_requests.hpp"
 #include "zookeeper/wire/zookeeper/client/requests.hpp"
@@ -65,7 +64,6 @@ void Maintainer::grow_old() {
     return around.judges.leaders() >= leaderships;
   });
   if (session_ != nullptr) {
-    upgrade();
     exhaust_counter();
   }
 }
@@ -137,25 +135,12 @@ void Maintainer::move_beside(NodeId absent, const MachineSet& moved) {
 
 void Maintainer::restart_all() {
   if (prng_.chance(1, 2)) {
-    fleet_.count("upgrades", fleet_.at(NodeId{1}).version() < formats::known_feature_level());
-    fleet_.install(formats::known_feature_level());
-  }
-  if (prng_.chance(1, 2)) {
     fleet_.count("restarts of all members at once");
     return restart_at_once(layout_.members, false);
   }
   fleet_.count("rolling restarts");
   for (const NodeId id : fleet_.in_some_order(layout_.members, prng_)) {
     fleet_.restart(id, draw_stop(prng_));
-    checker_.expect_service(layout_.members);
-  }
-}
-
-// Upgrades the members to the newest release, unless they already run that release.
-void Maintainer::upgrade() {
-  if (fleet_.at(NodeId{1}).version() < formats::known_feature_level()) {
-    fleet_.install(formats::known_feature_level());
-    restart_all();
     checker_.expect_service(layout_.members);
   }
 }
@@ -193,12 +178,8 @@ void Maintainer::mistype() {
 
 // ---- The task that revokes a login while a member is down.
 
-// Revoking a login creates the cluster's first access rule, which needs a higher feature level. The absent member has
-// reported that it supports this level. In half of the runs the other members restart, and must remember that report.
+// A revocation must not wait for an absent member, even if the other members have restarted since they last heard it.
 void Maintainer::revoke() {
-  constexpr std::int64_t usual_life_us = 2'000'000;
-  upgrade();
-  fleet_.wait(usual_life_us);
   const NodeId absent = draw_absentee();
   if (absent == NodeId{}) {
     return;

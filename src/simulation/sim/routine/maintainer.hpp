@@ -25,7 +25,6 @@ class Maintainer {
  private:
   [[nodiscard]] NodeId draw_absentee();
   [[nodiscard]] MachineSet all_but(NodeId id) const;
-  void upgrade();
   void restart_at_once(const MachineSet& servers, bool moves);
   void move_beside(NodeId absent, const MachineSet& moved);
   void exhaust_counter();

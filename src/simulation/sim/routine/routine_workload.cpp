@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "replicated_log/formats/entry/configuration.hpp"
-#include "replicated_log/formats/feature_level.hpp"
 #include "simulation/sim/routine/maintainer.hpp"
 #include "simulation/sim/routine/resizer.hpp"
 #include "support/base/ensure.hpp"
@@ -27,8 +26,6 @@ std::unique_ptr<Server> RoutineWorkload::make_server(NodeId id, raft::Configurat
 void RoutineWorkload::operate(const std::function<void(std::int64_t)>& run_for) {
   const Surroundings& around = fleet_.around();
   list_goals();
-  // All machines begin with one release, which must support the large ids of the members that were removed earlier.
-  fleet_.install(std::max(fleet_.at(NodeId{1}).version(), formats::extended_ids_level));
   fleet_.begin(run_for);
   if (!replicas_.empty()) {
     session_.emplace(fleet_, replicas_, fork(plan_.seed, 413));
@@ -80,11 +77,11 @@ void RoutineWorkload::carry_out(const Fault& task) {
 void RoutineWorkload::list_goals() {
   for (const char* const goal :
        {"moves of directories in turn", "moves of several directories at once",
-        "moves of directories beside a dead member", "copies that the operator had to vouch for", "upgrades",
-        "rolling restarts", "restarts of all members at once", "outages soon after an election",
-        "election timeouts that were corrected", "changes of the members by restarts",
-        "changes of the members by reloaded lines", "changes of the members by reconfig",
-        "changes of the members with a forgotten file", "moves to new hosts by restarts"}) {
+        "moves of directories beside a dead member", "copies that the operator had to vouch for", "rolling restarts",
+        "restarts of all members at once", "outages soon after an election", "election timeouts that were corrected",
+        "changes of the members by restarts", "changes of the members by reloaded lines",
+        "changes of the members by reconfig", "changes of the members with a forgotten file",
+        "moves to new hosts by restarts"}) {
     fleet_.count(goal, false);
   }
   if (!replicas_.empty()) {

@@ -50,8 +50,8 @@ struct Scope {
   bool has_leases = false;  // Turns on leases, with which a leader serves reads at its commit index.
   // Only server 1 may time out first. This loses nothing if the servers are interchangeable.
   bool is_symmetric = false;
-  bool has_shortcuts = false;  // Voters acknowledge to each other, and followers confirm reads.
-  std::uint32_t reads = 0;     // The reads that server 2 starts as a follower.
+  bool has_slow_links = false;  // Voters acknowledge and confirm reads to each other.
+  std::uint32_t reads = 0;      // The reads that server 2 starts as a follower.
   // This voter is a quorum by its weight. The two others then need it, and it can go on without them. That gives three
   // servers the situations of five.
   NodeId heavy{};

@@ -195,7 +195,7 @@ std::vector<Scope> shortcuts() {
                         .has_step_down = false,
                         .has_heartbeats = false,
                         .has_early_commit = true,
-                        .has_shortcuts = true};
+                        .has_slow_links = true};
   const auto variant = [](Scope scope, std::string_view name, std::string_view words) {
     scope.name = name;
     scope.words = words;

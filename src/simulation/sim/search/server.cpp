@@ -119,8 +119,8 @@ raft::Core Server::start() {
   }
   raft::Core core(config_of(self_, settings_), std::move(recovered), Blob(),
                   Prng((std::uint64_t{raw(self_)} << 32U) + lives_));
-  for (const NodeId id : settings_.has_shortcuts ? settings_.founders : std::vector<NodeId>()) {
-    core.set_link(id, {.has_shortcuts = true, .is_slow = true});
+  for (const NodeId id : settings_.has_slow_links ? settings_.founders : std::vector<NodeId>()) {
+    core.set_link(id, {.is_slow = true});
   }
   return core;
 }
@@ -382,7 +382,7 @@ void Server::depart(raft::Envelope&& envelope, std::vector<Packet>& into) {
   // A leader's own rounds for reads are not part of the state, so they must have no effect.
   const bool is_of_round = std::holds_alternative<raft::ReadRequest>(envelope.message) ||
                            std::holds_alternative<raft::ReadReply>(envelope.message) ||
-                           (settings_.has_shortcuts && std::holds_alternative<raft::Heartbeat>(envelope.message));
+                           (settings_.has_slow_links && std::holds_alternative<raft::Heartbeat>(envelope.message));
   if (is_of_round || raw(envelope.to) > servers_count) {
     return;
   }

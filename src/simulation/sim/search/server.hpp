@@ -40,7 +40,7 @@ struct ServerSettings {
   bool trusts_timeout = false;   // Damage is treated as a torn write.
   bool has_early_commit = false;
   bool has_leases = false;
-  bool has_shortcuts = false;
+  bool has_slow_links = false;
   NodeId heavy{};
 };
 

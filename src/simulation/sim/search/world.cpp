@@ -40,7 +40,7 @@ World::World(const Scope& scope)
                 .trusts_timeout = scope.trusts_timeout,
                 .has_early_commit = scope.has_early_commit,
                 .has_leases = scope.has_leases,
-                .has_shortcuts = scope.has_shortcuts,
+                .has_slow_links = scope.has_slow_links,
                 .heavy = scope.heavy} {
   for (std::uint32_t i = 0; i < servers_count; ++i) {
     start_.servers[i] = number_server(Server(NodeId{i + 1}, settings_));

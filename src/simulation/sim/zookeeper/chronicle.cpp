@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "replicated_log/formats/entry/configuration.hpp"
-#include "replicated_log/formats/feature_level.hpp"
 #include "support/base/ensure.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
@@ -90,7 +89,9 @@ const Written& Chronicle::committed(const raft::Entry& entry) {
   Written& written = written_.emplace_back();
   if (entry.kind == raft::EntryKind::noop) {
     const bool is_wide = tree_.switches.has_wide_counters;
-    tree_.switches = wire::decode_term_start(entry.command.view())->switches;
+    const wire::TermStart start = *wire::decode_term_start(entry.command.view());
+    level_ = std::max(level_, start.feature_level);
+    tree_.switches = start.switches;
     tree_.switches.has_wide_counters = is_wide;
   } else if (entry.kind == raft::EntryKind::configuration) {
     configure(entry, written);
@@ -151,14 +152,17 @@ void Chronicle::carry_out(const raft::Entry& entry, Written& written) {
   context_.credentials = command.credentials;
   switch (command.kind) {
     case wire::CommandKind::abandoned:
+      with_abandoned_commands_.insert(command.stream.server);
+      break;
     case wire::CommandKind::migration:  // No program that uses Chronicle runs a migration or corrects the time.
     case wire::CommandKind::correct_time:
       break;
     case wire::CommandKind::widen_counters:
-      tree_.switches.has_wide_counters = level_ >= formats::wide_counters_level;
+      tree_.switches.has_wide_counters = has_level(command, wire::level_needed_by(command.kind));
       break;
     case wire::CommandKind::erase_history:
-      written.erases_before_ms = level_ >= formats::corrections_level ? *wire::decode_erasure_time(command.request) : 0;
+      written.erases_before_ms =
+          has_level(command, wire::level_needed_by(command.kind)) ? *wire::decode_erasure_time(command.request) : 0;
       break;
     case wire::CommandKind::refuse_change:
       return end_change(members_.refuse(*formats::decode_change_refusal(command.request), entry.term), written);
@@ -232,19 +236,21 @@ void Chronicle::request(const wire::Command& command, Written& written) {
     written.status = Status::session_expired;
   } else {
     operate(command, written);
-    check_level(written);
+    written.is_extension =
+        wire::is_keeper_opcode(written.opcode) || std::ranges::any_of(written.opcodes, wire::is_keeper_opcode);
   }
 }
 
-// ClickHouse Keeper's operations may be logged only after the feature level has been raised, because an older
-// server could not apply them.
-void Chronicle::check_level(Written& written) {
-  written.is_extension =
-      wire::is_keeper_opcode(written.opcode) || std::ranges::any_of(written.opcodes, wire::is_keeper_opcode);
-  if (written.is_extension && judges_.checks("R-121") && level_ < formats::keeper_level) {
-    judges_.violate("R-121", fmt::format("entry {} needs feature level {}, which is not in force", raw(context_.zxid),
-                                         formats::keeper_level));
+// returns whether the level that the command needs is in force. A server may propose the command only behind a
+// raise to that level.
+bool Chronicle::has_level(const wire::Command& command, std::uint32_t needed) {
+  const bool is_lacking = level_ < needed;
+  const bool may_have_lost_raise = is_lacking && with_abandoned_commands_.contains(command.stream.server);
+  if (needed > 0 && judges_.checks("R-121", unless("abandoned-raise", may_have_lost_raise)) && is_lacking) {
+    judges_.violate("R-121",
+                    fmt::format("entry {} needs feature level {}, which is not in force", raw(context_.zxid), needed));
   }
+  return !is_lacking;
 }
 
 // Checks that a session's writes are executed in order and only once (I-202, I-205). Comparing xids is enough, because
@@ -264,13 +270,12 @@ void Chronicle::operate(const wire::Command& command, Written& written) {
   if (written.status != Status::ok) {
     return;
   }
-  if (level_ < wire::level_needed_by(request_)) {
-    // The write needs a higher feature level, but the entry that should have raised it first was abandoned.
+  if (!has_level(command, wire::level_needed_by(request_))) {
     written.status = Status::operation_timeout;
     return;
   }
   if (const auto* wanted = std::get_if<wire::ReconfigRequest>(&request_)) {
-    written.status = members_.ask(command, *wanted, Index{static_cast<std::uint64_t>(raw(context_.zxid))}, level_);
+    written.status = members_.ask(command, *wanted, Index{static_cast<std::uint64_t>(raw(context_.zxid))});
     written.is_void = written.status == Status::ok;  // An accepted reconfig is answered when the change ends.
     return;
   }

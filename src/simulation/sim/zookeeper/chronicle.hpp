@@ -92,8 +92,6 @@ class Chronicle {
   // Counts the session expiries that had no effect, because the client resumed the session after the leader had decided
   // to expire it.
   [[nodiscard]] std::uint64_t outlived() const { return outlived_; }
-  // The highest feature level that an entry has raised the cluster to, or 0 if there was no raise.
-  [[nodiscard]] std::uint32_t level() const { return level_; }
   [[nodiscard]] Zxid last() const { return Zxid{static_cast<std::int64_t>(written_.size()) - 1}; }
   // Returns the access rules as of the zxid `at`.
   [[nodiscard]] const tree::testing::AccessModel& access(Zxid at) const { return (--access_.upper_bound(at))->second; }
@@ -137,7 +135,7 @@ class Chronicle {
   void resume(const wire::Command& command, Written& written);
   void expire(const wire::Command& command, const raft::Entry& entry, Written& written);
   void clean_up(const std::string& path, Written& written);
-  void check_level(Written& written);
+  [[nodiscard]] bool has_level(const wire::Command& command, std::uint32_t needed);
   void judge_order(const wire::Command& command);
   void remember(Zxid zxid);
   void remember_version(const std::string& path, Zxid zxid);
@@ -154,6 +152,7 @@ class Chronicle {
   std::set<SessionId> relayed_;                               // The sessions whose xids start again with each resume.
   std::uint64_t outlived_ = 0;
   std::uint32_t level_ = 0;
+  std::set<NodeId> with_abandoned_commands_;  // The servers of which a leader has abandoned a command.
   tree::ApplyContext context_;
   std::vector<tree::Identity> identities_;
   wire::DecodeScratch scratch_;

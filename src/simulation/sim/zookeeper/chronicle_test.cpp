@@ -4,8 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "replicated_log/formats/feature_level.hpp"
 #include "simulation/sim/testing/written_log.hpp"
 #include "simulation/sim/zookeeper/user_requests.hpp"
+#include "zookeeper/wire/zookeeper/client/requests.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -103,6 +105,25 @@ TEST_F(ChronicleOf, a_client_finds_a_write_that_acts_twice_and_one_out_of_order)
   second.write(other, 5, Opcode::set_data, body);
   second.write(other, 4, Opcode::set_data, body);
   EXPECT_EQ(others.violation()->invariant, "I-202");
+}
+
+TEST_F(ChronicleOf, a_write_finds_that_its_feature_level_is_not_in_force) {
+  log.write(session, 1, Opcode::raise_counter, wire::encode_raise_counter("/", 5));
+  ASSERT_TRUE(judges.violation());
+  EXPECT_EQ(judges.violation()->invariant, "R-121");
+}
+
+TEST_F(ChronicleOf, a_write_behind_an_abandoned_raise_lets_it_fail_until_the_level_rises) {
+  const std::string body = wire::encode_raise_counter("/", 5);
+  log.append(log.next(wire::CommandKind::abandoned));
+  EXPECT_EQ(log.write(session, 1, Opcode::raise_counter, body).status, Status::operation_timeout);
+  std::string level;
+  formats::encode_feature_level(level, formats::base_feature_level);
+  wire::Command raise = log.next(wire::CommandKind::raise_level);
+  raise.request = level;
+  log.append(raise);
+  EXPECT_NE(log.write(session, 2, Opcode::raise_counter, body).status, Status::operation_timeout);
+  EXPECT_FALSE(judges.violation());
 }
 
 }  // namespace

@@ -170,15 +170,12 @@ std::string expected_write_body(const Written& written) {
   return body;
 }
 
-std::optional<bool> offers_writes(ByteView flags) {
+bool offers_writes(ByteView flags) {
   const auto has = [flags](unsigned flag) {
     return flag / 8 < flags.size() && (static_cast<unsigned char>(flags[flag / 8]) & (0x80U >> (flag % 8))) != 0;
   };
   const std::vector<unsigned> writes{2, 3, 4, 6, 9};  // The flag numbers of the opcodes 501 to 505.
-  if (std::ranges::all_of(writes, has)) {
-    return true;
-  }
-  return std::ranges::none_of(writes, has) ? std::optional(false) : std::nullopt;
+  return std::ranges::all_of(writes, has);
 }
 
 void write_keeper_stat(wire::Writer& writer, const tree::Stat& stat) {

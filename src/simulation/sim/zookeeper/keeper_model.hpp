@@ -52,10 +52,9 @@ struct KeeperRead {
 // writes.
 [[nodiscard]] std::string expected_write_body(const Written& written);
 
-// `flags` is the data of /keeper/feature_flags, in which a server advertises its extensions. Returns true if the
-// opcodes 501 to 505 are all advertised, and false if none is. They must be enabled together, so a mixture is invalid
-// and returns std::nullopt.
-[[nodiscard]] std::optional<bool> offers_writes(ByteView flags);
+// `flags` is the data of /keeper/feature_flags, in which a server advertises its extensions. Returns whether the
+// opcodes 501 to 505 are all advertised.
+[[nodiscard]] bool offers_writes(ByteView flags);
 
 void write_keeper_stat(wire::Writer& writer, const tree::Stat& stat);
 

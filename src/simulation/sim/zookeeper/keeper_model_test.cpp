@@ -56,12 +56,5 @@ TEST_F(KeeperModel, a_recursive_list_is_breadth_first_and_stops_at_its_limit) { 
   EXPECT_FALSE(accepts(read, {"/k/a", "/k/e", "/k/a/x"}));
 }
 
-TEST_F(KeeperModel, a_write_in_the_log_before_its_feature_level_is_a_violation) {
-  EXPECT_FALSE(judges.violation());
-  log.write(session, ++xid, wire::Opcode::try_remove, delete_body("/k/e", -1));
-  const auto& violation = judges.violation();
-  EXPECT_EQ(violation ? std::string(violation->invariant) : "", "R-121");
-}
-
 }  // namespace
 }  // namespace quorate::sim

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "replicated_log/formats/feature_level.hpp"
 #include "replicated_log/formats/quorum_groups.hpp"
 #include "replicated_log/raft/common/membership.hpp"
 #include "replicated_log/raft/common/quorum.hpp"
@@ -74,8 +73,7 @@ MembersModel::Lines MembersModel::wanted_by(const wire::ReconfigRequest& request
 
 // Validates a reconfig request, with the same checks in the same order as ZooKeeper (protocol 12.2). The request's
 // syntax is assumed to be valid.
-Status MembersModel::ask(const wire::Command& command, const wire::ReconfigRequest& request, Index index,
-                         std::uint32_t level) {
+Status MembersModel::ask(const wire::Command& command, const wire::ReconfigRequest& request, Index index) {
   if (change_ || raft::is_joint(configuration_)) {
     return Status::reconfig_in_progress;
   }
@@ -86,8 +84,7 @@ Status MembersModel::ask(const wire::Command& command, const wire::ReconfigReque
     return Status::marshalling_error;
   }
   Lines wanted = wanted_by(request);
-  const bool has_groups = !configuration_.groups.empty();
-  if (has_groups ? is_null(request.new_members) : wanted.contains(groups_key) && level < formats::groups_level) {
+  if (!configuration_.groups.empty() && is_null(request.new_members)) {
     return Status::bad_arguments;
   }
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(

@@ -32,8 +32,7 @@ class MembersModel {
   };
 
   // Applies a reconfig request. Returns ok if it is accepted, and otherwise the error that the client must get.
-  [[nodiscard]] tree::Status ask(const wire::Command& command, const wire::ReconfigRequest& request, Index index,
-                                 std::uint32_t level);
+  [[nodiscard]] tree::Status ask(const wire::Command& command, const wire::ReconfigRequest& request, Index index);
   [[nodiscard]] Step configure(const raft::Configuration& configuration, Index index);
   // Applies the entry with which a leader gives up a change.
   [[nodiscard]] std::optional<End> refuse(const formats::ChangeRefusal& refusal, Term term);

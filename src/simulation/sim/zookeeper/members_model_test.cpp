@@ -34,7 +34,7 @@ class MembersModelOf : public ::testing::Test {
     const wire::Command command{
         .stream = {}, .session = SessionId{9}, .credentials = credentials, .xid = 7, .request = {}};
     return model.ask(command, {.joining = joining, .leaving = leaving, .new_members = {}, .current_config = version},
-                     index, formats::first_feature_level);
+                     index);
   }
 
   MembersModel model;

@@ -49,7 +49,7 @@ bool MembershipChecker::has_unread_report() const {
     }
     const formats::ListedServers* const read = self_.peers().port().listed_by(member.id);
     const auto& peers = server(member.id).peers();
-    return read != nullptr && read->observers && *read != node::report_of_lines(peers.listed(), peers.listed_groups());
+    return read != nullptr && *read != node::report_of_lines(peers.listed(), peers.listed_groups());
   });
 }
 
@@ -65,7 +65,6 @@ void MembershipChecker::on_peers(const node::PeerList& list) {
 
 void MembershipChecker::before_round() {
   check_first_voters();
-  check_feature_level();
   if (self_.core().role() == raft::Role::leader) {
     members_before_round_ = current().members;
   }
@@ -93,7 +92,7 @@ void MembershipChecker::after_round(const node::MembershipManager::Round& round)
 
 // Checks that each removal in `change` is justified. A member must not be retired while a reachable member's
 // configuration file lists it, nor be replaced while it is connected. The check looks directly at the file that each
-// process has loaded, so it also covers old releases that do not report their file to the leader.
+// process has loaded, and not at what the leader has been told.
 void MembershipChecker::check_change(const MembershipChange& change) const {
   const bool is_retirement = change.kind == MembershipChange::Kind::retirement;
   for (const raft::Member& member : members_before_round_) {
@@ -245,37 +244,8 @@ void MembershipChecker::check_first_voters() const {
   }
 }
 
-// Returns the feature level that this run's settings need, given that every member supports the level `supported`.
-std::uint32_t MembershipChecker::level_due(std::uint32_t supported) const {
-  if (around_.knobs.has_keeper_extensions && supported >= formats::keeper_level) {
-    return formats::keeper_level;
-  }
-  const bool may_have_extended_ids = around_.knobs.scenario != Scenario::files || around_.knobs.earlier_removals > 0;
-  return may_have_extended_ids ? std::min(supported, formats::extended_ids_level) : formats::first_feature_level;
-}
-
-// raising the feature level prevents a downgrade, so it may rise only if a setting needs it. ReplicaWorkload
-// checks that every member supports the new level.
-void MembershipChecker::check_feature_level() const {
-  const std::uint32_t level = self_.node().state().feature_level();
-  const bool is_for_history = (level == formats::counters_level || level == formats::corrections_level ||
-                               level == formats::imported_stats_level || level == formats::guarded_acl_level) &&
-                              self_.keeps_history();
-  const bool is_for_operator =
-      (level == formats::counters_level || level == formats::access_level) && around_.knobs.is_routine;
-  if (around_.judges.checks("R-121") && level > level_due(formats::known_feature_level()) && !is_for_history &&
-      !is_for_operator && !(level == formats::groups_level && around_.knobs.has_groups) &&
-      !(level == formats::wide_counters_level && around_.knobs.has_wide_counters) &&
-      !(level == formats::access_level && around_.knobs.has_grants)) {
-    around_.judges.violate("R-121", fmt::format("feature level {} is in force, and no setting needs it", level));
-  }
-  counters_.held_level_rounds +=
-      self_.core().role() == raft::Role::leader && level < level_due(self_.version()) ? 1U : 0U;
-}
-
 std::string MembershipChecker::unfinished_work() const {
   const auto self = raw(self_.id());
-  std::uint32_t supported = formats::known_feature_level();
   for (const raft::Member& member : current().members) {
     if (server(member.id).is_serving() && !has_host(member, server(member.id).host())) {
       return fmt::format("the log of server {} has a wrong address for server {}", self, raw(member.id));
@@ -286,7 +256,6 @@ std::string MembershipChecker::unfinished_work() const {
     if (around_.knobs.scenario == Scenario::files && node::find_line(listed(), member.id) == nullptr) {
       return fmt::format("server {} does not list server {}, which is still a member", self, raw(member.id));
     }
-    supported = std::min(supported, server(member.id).is_serving() ? server(member.id).version() : 0);
   }
   for (const formats::ServerLine& line : listed()) {
     const raft::Member* const member = raft::find_member(current(), node_id(line.id));
@@ -298,7 +267,7 @@ std::string MembershipChecker::unfinished_work() const {
   if (around_.knobs.scenario == Scenario::files && self_.peers().listed_groups() != current().groups) {
     return fmt::format("server {} lists other groups than the cluster has", self);
   }
-  return self_.node().state().feature_level() < level_due(supported) ? "the feature level is not raised" : "";
+  return {};
 }
 
 }  // namespace quorate::sim

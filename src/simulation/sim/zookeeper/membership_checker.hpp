@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -12,7 +11,7 @@ namespace quorate::sim {
 class ReplicaServer;
 
 // Checks the decisions of one process's node::MembershipManager: which servers it connects to, admits, replaces and
-// removes, and when it raises the feature level.
+// removes.
 class MembershipChecker {
  public:
   // `servers` are all machines, in the order of their ids. All arguments must outlive the process.
@@ -34,8 +33,6 @@ class MembershipChecker {
   void check_demotion(const node::MembershipManager::Change& change) const;
   void check_addresses() const;
   void check_first_voters() const;
-  void check_feature_level() const;
-  [[nodiscard]] std::uint32_t level_due(std::uint32_t supported) const;
   [[nodiscard]] const ReplicaServer& server(NodeId id) const;
   [[nodiscard]] bool is_linked(NodeId id) const;
   [[nodiscard]] bool has_unread_report() const;

@@ -47,16 +47,8 @@ node::Node& ReplicaServer::begin(Restart restart, Counters& counters) {
   read_floor_.on_start(incarnation(), restart.stored.log.loss && !wear().is_copy);
   zookeeper_->begin(std::move(restart));
   membership_.emplace(*this, all_, around(), counters);
+  levels_.emplace(*this, all_, around());
   return zookeeper_->replica().node();
-}
-
-// An old release does not tell its peers which servers its configuration file lists, and ignores their lists. The
-// current code behaves the same way when reconfig is enabled, so that setting is used to simulate an old release.
-void ReplicaServer::configure(host::PeerOptions& options) {
-  const bool is_old_release = deployment() && deployment()->is_old_release;
-  options.supported_level = is_old_release ? formats::first_feature_level : version();
-  options.reconfig_enabled = options.reconfig_enabled || is_old_release;
-  options.has_keeper_extensions = around().knobs.has_keeper_extensions;
 }
 
 MonoTime ReplicaServer::deadline(MonoTime now) const {
@@ -64,7 +56,8 @@ MonoTime ReplicaServer::deadline(MonoTime now) const {
   return node().is_ready_leader() ? zookeeper_->replica().expirer().next_deadline(regular) : regular;
 }
 
-void ReplicaServer::observe_output(const node::Output& /*output*/) {
+void ReplicaServer::observe_output(const node::Output& output) {
+  levels_->on_output(output);
   if (time_checker_ != nullptr) {
     time_checker_->after_turn(zookeeper_->replica(), ticked_at());
   }
@@ -103,6 +96,7 @@ void ReplicaServer::ended(bool power) {
                        static_cast<std::int64_t>(raw(raft_core.applied_index()) - raw(flushed)));
   }
   membership_.reset();
+  levels_.reset();
   zookeeper_.reset();
   if (history_ != nullptr) {
     history_->end(power);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "simulation/sim/cluster/server.hpp"
+#include "simulation/sim/zookeeper/level_checker.hpp"
 #include "simulation/sim/zookeeper/membership_checker.hpp"
 #include "simulation/sim/zookeeper/read_floor.hpp"
 #include "simulation/sim/zookeeper/replica_process.hpp"
@@ -109,7 +110,6 @@ class ReplicaServer final : public Server {
   void observe_output(const node::Output& output) override;
   void apply_all() override { zookeeper_->apply(); }
   void answer_reads(const node::Output& output) override { zookeeper_->answer_reads(output); }
-  void configure(host::PeerOptions& options) override;
   [[nodiscard]] MonoTime deadline(MonoTime now) const override;
   void on_peers(const node::PeerList& list) override { membership_->on_peers(list); }
   void before_round() override { membership_->before_round(); }
@@ -140,7 +140,8 @@ class ReplicaServer final : public Server {
   HistoryHost* history_ = nullptr;
   TimeChecker* time_checker_ = nullptr;
   std::function<void()> on_end_;
-  std::optional<ReplicaProcess> zookeeper_;      // Exists while the process is running.
+  std::optional<ReplicaProcess> zookeeper_;  // Exists while the process is running.
+  std::optional<LevelChecker> levels_;
   std::optional<MembershipChecker> membership_;  // Exists once the process has started successfully.
   ReadFloor read_floor_;
   replica::FullDiskEviction eviction_;

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "replicated_log/formats/feature_level.hpp"
 #include "simulation/sim/history/linearizability.hpp"
 
 namespace quorate::sim {
@@ -20,9 +19,8 @@ ReplicaWorkload::ReplicaWorkload(const Surroundings& around, std::uint64_t seed)
     times_.committed(entry, written);
     if (written.kind == wire::CommandKind::expire_session && !written.is_void) {
       judge_expiry(entry.term, written);
-    } else if (written.level > 0) {
-      judge_level(written.level);
     }
+    level_rises_ += around_.knobs.scenario == Scenario::upgrade && written.level > around_.knobs.held_level ? 1U : 0U;
     keeper_writes_ += written.is_extension ? 1U : 0U;
     subtrees_removed_ += written.opcode == wire::Opcode::remove_recursive && written.changes.size() > 1 ? 1U : 0U;
   });
@@ -42,27 +40,11 @@ void ReplicaWorkload::judge_expiry(Term term, const Written& written) {
   society_.expired.emplace(written.session, Society::Expiry{.at = around_.scheduler.now(), .by = reign.leader});
 }
 
-// the feature level may rise only if every member has at some time run a version that supports it.
-void ReplicaWorkload::judge_level(std::uint32_t level) {
-  for (const raft::Member& member : chronicle_.members().configuration().members) {
-    const ReplicaServer& server = *servers_[raw(member.id) - 1];
-    if (around_.judges.checks("R-121", unless("other-incarnation", server.incarnation() != member.incarnation_high)) &&
-        server.newest_version() < level) {
-      around_.judges.violate("R-121", fmt::format("feature level {} is in force, but server {} supports only {}", level,
-                                                  raw(member.id), server.newest_version()));
-    }
-  }
-}
-
 ReplicaWorkload::~ReplicaWorkload() = default;
 
 std::unique_ptr<Server> ReplicaWorkload::make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                                      std::uint64_t seed) {
   auto server = std::make_unique<ReplicaServer>(id, around_, founding, is_founder, seed, servers_, chronicle_);
-  if (around_.knobs.has_keeper_extensions && around_.knobs.scenario != Scenario::upgrade &&
-      !(around_.knobs.has_old_server && id == NodeId{1})) {
-    server->set_version(formats::keeper_level);
-  }
   servers_.push_back(server.get());
   server->check_time(times_);
   times_.add(*server);
@@ -163,6 +145,7 @@ void ReplicaWorkload::add_to(Report& report) const {
   report.goals["expiries made void by a resume"] += chronicle_.outlived();
   report.goals["steps of wall clocks"] += times_.steps();
   report.goals["TTLs checked against the true time"] += times_.checked_ttls();
+  report.goals["rises of the feature level"] += level_rises_;
   report.goals["watch events"] += society_.events;
   for (const auto& reader : readers_) {
     report.goals["reads in read-only sessions"] += reader->reads();
@@ -189,7 +172,6 @@ void ReplicaWorkload::add_to(Report& report) const {
     report.goals["rounds of a relocated server"] += counters.relocated_rounds;
     report.goals["rounds with a member reached at its logged address"] += counters.logged_address_rounds;
     report.goals["rounds of a sole voter that waits"] += counters.forming_rounds;
-    report.goals["rounds with the feature level held back"] += counters.held_level_rounds;
     report.goals["rounds of evicting clients from a full disk"] += counters.eviction_rounds;
   }
   const auto answered = [this](tree::Status status) {
@@ -204,7 +186,6 @@ void ReplicaWorkload::add_to(Report& report) const {
   report.goals["Keeper's writes"] += keeper_writes_;
   report.goals["Keeper's writes: subtrees removed"] += subtrees_removed_;
   for (const auto& user : users_) {
-    report.goals["Keeper's writes: refused before their feature level"] += user->witness().early_keeper_writes();
     report.goals["Keeper's reads"] += user->witness().keeper_reads();
   }
 }

@@ -49,7 +49,6 @@ class ReplicaWorkload : public Workload {
 
  private:
   void judge_expiry(Term term, const Written& written);
-  void judge_level(std::uint32_t level);
 
   Surroundings around_;
   std::uint64_t seed_;
@@ -64,6 +63,7 @@ class ReplicaWorkload : public Workload {
   WriteProbes probes_;
   LossTrial loss_trial_{around_, servers_, fork(seed_, 424)};
   std::uint64_t undecided_histories_ = 0;
+  std::uint64_t level_rises_ = 0;
   std::uint64_t keeper_writes_ = 0;
   std::uint64_t subtrees_removed_ = 0;  // Recursive removals that deleted more than one znode.
 };

@@ -5,7 +5,6 @@
 #include <iterator>
 #include <utility>
 
-#include "replicated_log/formats/feature_level.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/wire/zookeeper/jute.hpp"
 #include "zookeeper/wire/zookeeper/replies.hpp"
@@ -130,9 +129,6 @@ void Witness::reply(const Call& call, const UserReply& reply) {
   if (judges_.excuses("I-302", unless("refused-request", reply.is_refusal()))) {
     if (is_write(call.opcode)) {
       refused_.emplace_back(session_, call.xid);
-    }
-    if (reply.status == Status::unimplemented) {
-      check_unimplemented(call);
     }
   } else if (!call.keeper_reads.empty()) {
     check_keeper_reads(call, reply);
@@ -299,25 +295,11 @@ void Witness::check_keeper_reads(const Call& call, const UserReply& reply) {
   }
 }
 
-// a server must not advertise Keeper's write operations before the cluster has reached the feature level that
-// they need. Advertising them late is allowed.
+// KE-601: a server always advertises Keeper's write operations.
 void Witness::check_keeper_flags(const UserReply& reply) {
   const ByteView flags = wire::Reader(reply.body).read_buffer();
-  const std::optional<bool> offers = offers_writes(flags);
-  if (judges_.checks("R-121") &&
-      (reply.status != Status::ok || !offers || (*offers && chronicle_.level() < formats::keeper_level))) {
-    violate("R-121", fmt::format("the feature flags are {} {} at feature level {}", std::to_underlying(reply.status),
-                                 printable(flags), chronicle_.level()));
-  }
-  lacks_keeper_writes_ = offers != true;
-}
-
-void Witness::check_unimplemented(const Call& call) {
-  ++early_keeper_writes_;
-  const bool may_need_level =
-      call.opcode == Opcode::multi || (is_write(call.opcode) && wire::is_keeper_opcode(call.opcode));
-  if (judges_.checks("I-302") && (!lacks_keeper_writes_ || !may_need_level)) {
-    violate("I-302", fmt::format("{} {} is refused as unimplemented", name_of(call.opcode), call.path));
+  if (judges_.checks("I-302") && (reply.status != Status::ok || !offers_writes(flags))) {
+    violate("I-302", fmt::format("the feature flags are {} {}", std::to_underlying(reply.status), printable(flags)));
   }
 }
 

@@ -42,11 +42,9 @@ struct UserReply {
   ByteView whole;  // The header and the body.
   ByteView body;
 
-  // Returns whether the request was refused without being executed. The status `unimplemented` means that the
-  // cluster lacks the feature level for it.
+  // Returns whether the request was refused without being executed.
   [[nodiscard]] bool is_refusal() const {
-    return status == tree::Status::operation_timeout || status == tree::Status::system_error ||
-           status == tree::Status::unimplemented;
+    return status == tree::Status::operation_timeout || status == tree::Status::system_error;
   }
 };
 [[nodiscard]] UserReply parse_reply(ByteView payload);
@@ -75,7 +73,6 @@ class Witness {
 
   // Counts of the replies to ClickHouse Keeper's extensions, for the report.
   [[nodiscard]] std::uint64_t keeper_reads() const { return keeper_reads_; }
-  [[nodiscard]] std::uint64_t early_keeper_writes() const { return early_keeper_writes_; }
 
   // Checks at the end of a run that no refused write is in the log (I-204).
   void judge_refusals() const;
@@ -102,7 +99,6 @@ class Witness {
   void judge_children(const Call& call, const UserReply& reply);
   void check_keeper_reads(const Call& call, const UserReply& reply);
   void check_keeper_flags(const UserReply& reply);
-  void check_unimplemented(const Call& call);
   void judge_bytes(const Call& call, const UserReply& reply, const std::string& expected);
   void judge_watches(Zxid zxid);
   void judge_lasting_watches(Zxid zxid);
@@ -130,9 +126,7 @@ class Witness {
   std::vector<std::pair<SessionId, std::int32_t>> refused_;
   // True if the server did not advertise Keeper's write operations when the client last read /keeper/feature_flags.
   // Only then may the server refuse them as unimplemented.
-  bool lacks_keeper_writes_ = false;
   std::uint64_t keeper_reads_ = 0;
-  std::uint64_t early_keeper_writes_ = 0;
 };
 
 }  // namespace quorate::sim
