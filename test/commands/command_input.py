@@ -23,7 +23,8 @@ HEAD = DUMP[:DUMP.index("\n")].encode()
 def as_saved(text):
     """The bytes of `text` from Notepad, PowerShell and other editors."""
     windows = text.replace("\n", "\r\n")
-    return [windows.encode(), windows.encode("utf-8-sig"), windows.encode("utf-16"), ("\ufeff" + text).encode("utf-16-be")]
+    return [windows.encode(), windows.encode("utf-8-sig"), windows.encode("utf-16"),
+            ("\ufeff" + text).encode("utf-16-be")]
 
 
 def limit_resources():
