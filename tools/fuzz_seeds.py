@@ -186,7 +186,7 @@ def commands():
 
 def peers():
     """The first byte says what src/replicated_log/formats/peer/peer_fuzz.cpp makes of the rest: a greeting, frames, or the payload of a type."""
-    identity = struct.pack("<HHIQQIQQQ", 1, 1, 1, 5, 6, 1, 7, 8, 9)
+    identity = struct.pack("<HHIQQIQQQ", 11, 11, 13, 5, 6, 1, 7, 8, 9)
     for mark, rest in ((b"QUORPEER", struct.pack("<IBQ", 2, 3, 4)), (b"QUORHERE", b"\0")):
         yield b"\0" + mark + bytes(12) + identity + rest
     append, writes, founding = 18, 32, 8

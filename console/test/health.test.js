@@ -146,14 +146,6 @@ test("an old backup is a note until the next one, which a restart does not forge
   await verdict("Healthy", ".good");
 });
 
-test("members of an older release show their disks, and no backup is claimed to be missing", async () => {
-  await examine(({ resources }) => {
-    for (const report of resources) report.backup_age_ms = report.resident_bytes = undefined;
-  });
-  await backup(/^Last backup: none known \(no report from servers 1, 2, 3\)$/);
-  assert.match(await rowOf(1).textContent(), /free of .* in znodes .*–$/);
-});
-
 test("znodes near their limit are marked, and the machine's memory is not", async () => {
   for (let number = 0; number < 34; number++)
     await cluster.api("znode/create", { path: `/large-${number}`, data: "x".repeat(400_000) });

@@ -206,10 +206,7 @@ void MembershipManager::report_connected_levels() {
 MembershipManager::Round MembershipManager::manage(MonoTime now) {
   report_connected_levels();
   const raft::Core& core = node_.core();
-  // Allow a reconfig to a single voter only if no member uses peer protocol version 1. Such a member would refuse the
-  // request while the others accept it.
-  const auto is_old = [this](const raft::Member& member) { return links_.state_of(member.id).protocol_version == 1; };
-  node_.changes().allow_single_voter(settings_.allows_single_voter && std::ranges::none_of(current().members, is_old));
+  node_.changes().allow_single_voter(settings_.allows_single_voter);
   const std::optional<Term> term = core.role() == raft::Role::leader ? std::optional(core.term()) : std::nullopt;
   if (std::exchange(led_term_, term) != term) {
     joiners_.pause();

@@ -46,7 +46,6 @@ class PeerLinks {
     bool is_connected = false;  // A link with the member's own incarnation is up, dialed by either side.
     bool is_reached = false;    // This server dialed the link, which confirms the address that it has for the member.
     std::uint32_t feature_level = 0;      // The highest feature level that the peer supports; 0 without a link.
-    std::uint16_t protocol_version = 0;   // The version used on the latest link; 0 if there was none.
     std::uint64_t announced_address = 0;  // The formats::address_digest() in its latest greeting; 0 if unknown.
     const formats::ListedServers* listed = nullptr;  // The servers in the peer's configuration file; null if unknown.
     std::string_view our_line = {};  // This server's line in that file, if it lists itself by a wildcard; or empty.

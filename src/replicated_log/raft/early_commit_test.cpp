@@ -150,7 +150,7 @@ TEST_F(EarlyCommit, a_former_leader_in_doubt_leaves_its_term_before_it_answers_a
 class VoterCommit : public testing::SteppedCores {
  protected:
   VoterCommit() {
-    links_ = {.has_shortcuts = true, .is_slow = true};
+    links_ = {.is_slow = true};
     found(testing::voters({1, 2, 3, 4, 5}));
     index_ = propose(second);
     store_at(second);
@@ -169,7 +169,7 @@ class VoterCommit : public testing::SteppedCores {
 
 TEST_F(VoterCommit, needs_a_quorum_and_no_reply_to_the_leader) {
   store_at(first);
-  EXPECT_EQ(deliver<LeaderFlushed>(second), 0U) << "0.4.0 would commit on this message alone";
+  EXPECT_EQ(deliver<LeaderFlushed>(second), 0U) << "the two are no quorum";
   EXPECT_FALSE(is_committed());
   deliver(third);
   EXPECT_FALSE(is_committed()) << "server 3 has not flushed";

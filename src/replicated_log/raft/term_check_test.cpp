@@ -9,7 +9,7 @@ namespace {
 
 class OneTripRead : public testing::SteppedCores {
  protected:
-  OneTripRead() { links_ = {.has_shortcuts = true, .is_slow = true}; }
+  OneTripRead() { links_ = {.is_slow = true}; }
 
   void read(std::uint64_t id) {
     core(second).read_index(id, now_);

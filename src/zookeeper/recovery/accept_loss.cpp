@@ -117,9 +117,6 @@ std::string describe_doubts(const storage::DataDirectory& directory, const stora
     text += fmt::format("warning: {} held no log. If its volume is not mounted, mount it and restart instead\n",
                         directory.paths().log);
   }
-  if (!host::read_repair_peers(directory.disk(), directory.paths().data).value_or(std::nullopt)) {
-    text += "note: a server older than 0.4.0 ignores this decision until it is restarted with this version\n";
-  }
   return text;
 }
 

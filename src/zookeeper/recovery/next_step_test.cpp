@@ -227,7 +227,7 @@ TEST_F(Reports, a_backup_that_is_not_used_is_explained) {
   reports[0].origin = said.backup;
   EXPECT_TRUE(reason().contains("It is not needed, because the data at entry 9"));
   said.backup->cluster = 7;
-  EXPECT_TRUE(reason().contains("Keep it: it cannot be told")) << "rows of 0.6.0 have no lineage";
+  EXPECT_TRUE(reason().contains("Keep it: it cannot be told")) << "the data has no lineage";
 }
 
 TEST_F(Reports, a_changed_data_directory_is_named_and_its_loss_is_expected) {
@@ -331,8 +331,7 @@ TEST_F(Reports, a_report_survives_its_encoding_and_no_part_of_it_decodes) {
             "0000000000000000000000000000000000");
   EXPECT_EQ(formats::decode_report(Blob::copy(bytes + "a later field")).value(), reports[0]);
   for (std::size_t length = 0; length < bytes.size(); ++length) {
-    const bool is_of_older_release = length == bytes.size() - 8 || length == bytes.size() - 10;
-    EXPECT_EQ(formats::decode_report(Blob::copy(bytes.substr(0, length))).has_value(), is_of_older_release);
+    EXPECT_FALSE(formats::decode_report(Blob::copy(bytes.substr(0, length)))) << length;
   }
   reports[0].applied = Index{39};
   reports[0].abort = {.entry = Index{40}, .work = formats::Abort::Work::changing_members, .count = 3};

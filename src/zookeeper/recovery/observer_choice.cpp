@@ -32,7 +32,7 @@ bool can_elect_among(const ServerReports& reports, std::vector<NodeId> voters) {
 }  // namespace
 
 bool lacks_commit_of(const ServerReport& voter, const ServerReport& observer) {
-  // A report of 0.6.0 has no ancestry, but says how far a running server has applied its log.
+  // A running server may have applied more than its ancestry shows, which is empty for data that 0.6.0 has stored.
   const formats::Ancestry ancestry = host::history_of(observer).ancestry;
   const Index committed = std::min(std::max(ancestry.committed, observer.applied), observer.end.index);
   Term term = committed == observer.end.index ? observer.end.term : Term{};

@@ -74,7 +74,7 @@ function memoryGauges(report: Report, findings: Finding[]): JSX.Element[] {
 }
 
 function LastBackup({ cluster, examination }: Required<Props>): JSX.Element {
-  const reports = examination.resources.filter((report) => report.backup_age_ms !== undefined);
+  const reports = examination.resources;
   const [latest] = reports
     .flatMap(({ server, backup_age_ms: age }) => (age == null ? [] : { server, age }))
     .sort((a, b) => a.age - b.age);

@@ -141,7 +141,7 @@ void print_top(const ReportOptions& options, const Json& answer, bool is_frame) 
   const std::size_t lines = is_frame ? screen.lines() : 0;
   const Rates rates(answer);
   screen.print(fmt::format("{}, the last {} of the whole cluster, by {}", time_at(answer, "time_ms"),
-                           duration_at(answer, "window_ms"), answer.contains("addresses") ? options.sort : "requests"));
+                           duration_at(answer, "window_ms"), options.sort));
   screen.print_table({{"reads/s", "writes/s", "in/s", "out/s", "new/s", "resumed/s", "sum"},
                       rates.cells(member_of(answer, "total"), "all clients")});
   // Terminal lines in use: three printed above, one reserved for the sum of hidden paths, and one for the cursor.

@@ -15,8 +15,7 @@ namespace {
 
 constexpr std::uint64_t header_mark = 0x00504E53524F5551;  // "QUORSNP\0"
 constexpr std::uint32_t header_version = 2;
-constexpr std::uint32_t first_header_version = 1;  // It lists the members inline, as voters or learners only.
-constexpr std::size_t header_fixed_bytes = 24;     // Mark, version, length of the rest, checksum.
+constexpr std::size_t header_fixed_bytes = 24;  // Mark, version, length of the rest, checksum.
 
 constexpr std::uint64_t pending_change_tag = 1;  // The tag of this header extension.
 
@@ -27,7 +26,6 @@ constexpr std::uint32_t codec_zstd = 1;
 
 constexpr std::uint64_t footer_mark = 0x00444E45524F5551;  // "QUOREND\0"
 
-constexpr std::size_t header_member_bytes_min = 1 + 8 + 8 + 1;
 constexpr std::size_t stream_bytes_min = 1 + 8 + 1 + 1;
 
 std::unexpected<Error> corrupt_snapshot(const char* what) {
@@ -77,31 +75,8 @@ void read_extensions(Unpacker& unpacker, SnapshotHeader& header) {
   header.extensions = unpacker.read_raw(unpacker.remaining());
 }
 
-// Reads the member list of a version 1 header.
-void read_first_members(Unpacker& unpacker, raft::Configuration& configuration) {
-  for (std::size_t left = unpacker.read_count(header_member_bytes_min); left > 0 && unpacker.ok(); --left) {
-    raft::Member member;
-    member.id = NodeId{unpacker.read_varint()};
-    member.incarnation_high = unpacker.read_fixed64();
-    member.incarnation_low = unpacker.read_fixed64();
-    member.role = unpacker.read_byte() != 0 ? raft::MemberRole::voter : raft::MemberRole::learner;
-    configuration.members.push_back(member);
-  }
-  for (std::size_t left = unpacker.read_count(1); left > 0 && unpacker.ok(); --left) {
-    configuration.outgoing.push_back(NodeId{unpacker.read_varint()});
-  }
-}
-
 // Returns an error for an invalid configuration. Truncated input only marks the unpacker as failed.
 Result<void> read_header_configuration(Unpacker& unpacker, SnapshotHeader& header) {
-  if (header.version == first_header_version) {
-    read_first_members(unpacker, header.configuration);
-    // The next snapshot encodes this configuration again, and the encoder asserts that it is valid.
-    if (unpacker.ok() && !broken_rule(header.configuration).empty()) {
-      return corrupt_snapshot("the configuration is invalid");
-    }
-    return {};
-  }
   header.configuration_entry.term = Term{unpacker.read_varint()};
   header.configuration_entry.index = Index{unpacker.read_varint()};
   const ByteView blob = unpacker.read_sized();
@@ -135,9 +110,7 @@ Result<void> read_header_body(Unpacker& unpacker, SnapshotHeader& header) {
     position.number = unpacker.read_varint();
     header.streams.push_back(position);
   }
-  if (header.version != first_header_version) {
-    read_extensions(unpacker, header);
-  }
+  read_extensions(unpacker, header);
   if (!unpacker.finished()) {
     return undecodable(unpacker, "snapshot", "the header");
   }
@@ -187,7 +160,7 @@ Result<std::pair<SnapshotHeader, std::size_t>> decode_snapshot_header(ByteView b
   if (sum != header_sum(bytes, length)) {
     return corrupt_snapshot("the header's checksum does not match");
   }
-  if (header.version < first_header_version || header.version > snapshot_version_with_attachments) {
+  if (header.version < header_version || header.version > snapshot_version_with_attachments) {
     return newer_than_known("snapshot", "format version " + std::to_string(header.version));
   }
   Unpacker body(bytes.substr(header_fixed_bytes, length));

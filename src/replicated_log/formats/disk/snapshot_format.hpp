@@ -31,7 +31,7 @@ struct StreamPosition {
 inline constexpr std::uint32_t snapshot_version_with_attachments = 3;
 
 struct SnapshotHeader {
-  std::uint32_t version = 2;  // Version 1 is still read, but never written.
+  std::uint32_t version = 2;
   std::uint64_t cluster_high = 0;
   std::uint64_t cluster_low = 0;
   raft::LogId point = {};  // The last entry that the state includes.

@@ -105,7 +105,7 @@ void pass_cluster(FieldReader& io, std::optional<paxos::Cluster>& cluster) {
   }
 }
 
-// Servers that take no part in a restore send nothing here, and so are understood by every release.
+// Servers that take no part in a restore send nothing here.
 void pass_restore(FieldWriter& io, const paxos::RestoreState& state) {
   if (state != paxos::RestoreState{}) {
     pass_restore_state(io, state);
@@ -196,13 +196,6 @@ std::optional<paxos::RestoreState> decode_restore_state(ByteView bytes) {
   paxos::RestoreState state;
   pass_restore_state(reader, state);
   return reader.finished() ? std::optional(state) : std::nullopt;
-}
-
-std::uint16_t first_version_with(const paxos::FoundingMessage& message) {
-  if (std::holds_alternative<paxos::ReportNote>(message.content)) {
-    return report_note_version;
-  }
-  return std::holds_alternative<paxos::LossNote>(message.content) ? loss_note_version : std::uint16_t{1};
 }
 
 void encode_founding_message(std::string& out, const paxos::FoundingMessage& message, FrameCounter& counter) {

@@ -13,9 +13,6 @@
 
 namespace quorate::formats {
 
-// Returns the first protocol version that has this message. It must not be sent to a server of an earlier one.
-[[nodiscard]] std::uint16_t first_version_with(const paxos::FoundingMessage& message);
-
 // Appends a whole frame.
 void encode_founding_message(std::string& out, const paxos::FoundingMessage& message, FrameCounter& counter);
 

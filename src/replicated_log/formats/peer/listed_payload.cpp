@@ -7,17 +7,14 @@
 
 namespace quorate::formats {
 
-void encode_listed_servers(std::string& out, const ListedServers& listed, std::uint16_t version,
-                           FrameCounter& counter) {
+void encode_listed_servers(std::string& out, const ListedServers& listed, FrameCounter& counter) {
   const std::size_t begun = begin_frame(out);
   FieldWriter writer(out);
   const auto write_id = [](FieldWriter& to, NodeId id) { to.server(id); };
   writer.list(listed.ids, 1, write_id);
-  if (listed.observers && version >= listed_observers_version) {
-    writer.list(*listed.observers, 1, write_id);
-    if (!listed.groups.empty() && version >= listed_groups_version) {
-      writer.groups(listed.groups);
-    }
+  writer.list(listed.observers, 1, write_id);
+  if (!listed.groups.empty()) {
+    writer.groups(listed.groups);
   }
   finish_frame(out, begun, FrameType::listed_servers, counter);
 }
@@ -30,11 +27,8 @@ Result<ListedServers> decode_listed_servers(const Frame& frame) {
   };
   ListedServers listed;
   // A configuration file always lists a voter. An empty list would be taken as a wish to retire every member.
-  bool is_valid = read_ids(listed.ids) && !listed.ids.empty();
-  if (is_valid && !reader.finished()) {
-    std::vector<NodeId>& observers = listed.observers.emplace();
-    is_valid = read_ids(observers) && std::ranges::includes(listed.ids, observers);
-  }
+  bool is_valid = read_ids(listed.ids) && !listed.ids.empty() && read_ids(listed.observers) &&
+                  std::ranges::includes(listed.ids, listed.observers);
   if (is_valid && !reader.finished()) {
     reader.groups(listed.groups);
     is_valid = !listed.groups.empty();

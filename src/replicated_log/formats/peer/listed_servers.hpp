@@ -1,6 +1,5 @@
 #pragma once
 
-#include <optional>
 #include <vector>
 
 #include "support/base/ids.hpp"
@@ -11,9 +10,9 @@ namespace quorate::formats {
 // A server's report of the server lines in its configuration file. The leader uses these reports to retire members and
 // change their roles (replicated_log/node/members/listings.hpp).
 struct ListedServers {
-  std::vector<NodeId> ids = {};                       // Ascending. Empty if there is no report.
-  std::optional<std::vector<NodeId>> observers = {};  // A subset of `ids`. An older release does not report it.
-  QuorumGroups groups = {};                           // An older release reports none, and does not start with any.
+  std::vector<NodeId> ids = {};        // Ascending. Empty if there is no report.
+  std::vector<NodeId> observers = {};  // A subset of `ids`.
+  QuorumGroups groups = {};
 
   friend bool operator==(const ListedServers&, const ListedServers&) = default;
 };

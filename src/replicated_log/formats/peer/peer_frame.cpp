@@ -32,10 +32,7 @@ constexpr std::array rules{
     FrameRule{.type = FrameType::pong, .lane = Lane::control, .payload_bytes_max = 0},
     FrameRule{.type = FrameType::listed_servers, .lane = Lane::control, .payload_bytes_max = listed_bytes_max},
     FrameRule{.type = FrameType::status, .lane = Lane::control, .payload_bytes_max = status_bytes_max},
-    FrameRule{.type = FrameType::receiver_line,
-              .lane = Lane::control,
-              .payload_bytes_max = server_line_bytes_max,
-              .version_min = receiver_line_version},
+    FrameRule{.type = FrameType::receiver_line, .lane = Lane::control, .payload_bytes_max = server_line_bytes_max},
     FrameRule{.type = FrameType::founding, .lane = Lane::founding, .payload_bytes_max = founding_bytes_max},
     FrameRule{.type = FrameType::vote_request, .lane = Lane::control, .payload_bytes_max = small},
     FrameRule{.type = FrameType::vote_reply, .lane = Lane::control, .payload_bytes_max = small},
@@ -48,55 +45,22 @@ constexpr std::array rules{
     FrameRule{.type = FrameType::timeout_now, .lane = Lane::control, .payload_bytes_max = small},
     FrameRule{.type = FrameType::read_request, .lane = Lane::control, .payload_bytes_max = small},
     FrameRule{.type = FrameType::read_reply, .lane = Lane::control, .payload_bytes_max = small},
-    FrameRule{.type = FrameType::log_report,
-              .lane = Lane::control,
-              .payload_bytes_max = small,
-              .version_min = repair_version},
-    FrameRule{.type = FrameType::repair_request,
-              .lane = Lane::control,
-              .payload_bytes_max = small,
-              .version_min = repair_version},
-    FrameRule{.type = FrameType::repair_entries,
-              .lane = Lane::bulk,
-              .payload_bytes_max = frame_payload_bytes_max,
-              .version_min = repair_version},
-    FrameRule{.type = FrameType::repair_chunk,
-              .lane = Lane::bulk,
-              .payload_bytes_max = frame_payload_bytes_max,
-              .version_min = repair_version},
-    FrameRule{.type = FrameType::leader_flushed,
-              .lane = Lane::control,
-              .payload_bytes_max = small,
-              .version_min = early_commit_version},
+    FrameRule{.type = FrameType::log_report, .lane = Lane::control, .payload_bytes_max = small},
+    FrameRule{.type = FrameType::repair_request, .lane = Lane::control, .payload_bytes_max = small},
+    FrameRule{.type = FrameType::repair_entries, .lane = Lane::bulk, .payload_bytes_max = frame_payload_bytes_max},
+    FrameRule{.type = FrameType::repair_chunk, .lane = Lane::bulk, .payload_bytes_max = frame_payload_bytes_max},
+    FrameRule{.type = FrameType::leader_flushed, .lane = Lane::control, .payload_bytes_max = small},
     FrameRule{.type = FrameType::stream_writes, .lane = Lane::bulk, .payload_bytes_max = frame_payload_bytes_max},
     FrameRule{.type = FrameType::stream_expected, .lane = Lane::control, .payload_bytes_max = small},
     FrameRule{.type = FrameType::application, .lane = Lane::control, .payload_bytes_max = application_bytes_max},
     FrameRule{.type = FrameType::state_digest, .lane = Lane::control, .payload_bytes_max = small},
-    FrameRule{.type = FrameType::clock_reading,
-              .lane = Lane::control,
-              .payload_bytes_max = 2 * small,
-              .version_min = clock_reading_version},
-    FrameRule{.type = FrameType::standing,
-              .lane = Lane::control,
-              .payload_bytes_max = standing_bytes_max,
-              .version_min = standing_version},
-    FrameRule{.type = FrameType::voter_flushed,
-              .lane = Lane::control,
-              .payload_bytes_max = small,
-              .version_min = shortcuts_version},
+    FrameRule{.type = FrameType::clock_reading, .lane = Lane::control, .payload_bytes_max = 2 * small},
+    FrameRule{.type = FrameType::standing, .lane = Lane::control, .payload_bytes_max = standing_bytes_max},
+    FrameRule{.type = FrameType::voter_flushed, .lane = Lane::control, .payload_bytes_max = small},
     // A mark travels with its entries, so it costs no system call.
-    FrameRule{.type = FrameType::commit_mark,
-              .lane = Lane::bulk,
-              .payload_bytes_max = small,
-              .version_min = shortcuts_version},
-    FrameRule{.type = FrameType::term_query,
-              .lane = Lane::control,
-              .payload_bytes_max = small,
-              .version_min = shortcuts_version},
-    FrameRule{.type = FrameType::term_answer,
-              .lane = Lane::control,
-              .payload_bytes_max = small,
-              .version_min = shortcuts_version},
+    FrameRule{.type = FrameType::commit_mark, .lane = Lane::bulk, .payload_bytes_max = small},
+    FrameRule{.type = FrameType::term_query, .lane = Lane::control, .payload_bytes_max = small},
+    FrameRule{.type = FrameType::term_answer, .lane = Lane::control, .payload_bytes_max = small},
 };
 
 std::unexpected<Error> corrupt(const char* what) {
@@ -104,8 +68,7 @@ std::unexpected<Error> corrupt(const char* what) {
 }
 
 // The type takes the lowest byte of its field, and this check takes the other three. The frame's checksum cannot expose
-// a length that has grown until all those bytes have arrived, which may take minutes on a quiet link. Versions before
-// length_check_version send 0, which is never a valid check.
+// a length that has grown until all those bytes have arrived, which may take minutes on a quiet link.
 constexpr unsigned length_check_shift = 8;
 std::uint32_t length_check(std::size_t payload_bytes) {
   constexpr std::uint32_t check_max = 0xFF'FFFF;
@@ -136,8 +99,7 @@ void finish_frame(std::string& out, std::size_t begun, FrameType type, FrameCoun
   ensure(rule != nullptr && payload_bytes <= rule->payload_bytes_max, "a message fits into its frame (R-308)");
   char* const at = out.data() + begun;
   put_little(at + payload_bytes_at, static_cast<std::uint32_t>(payload_bytes));
-  const std::uint32_t check = counter.version >= length_check_version ? length_check(payload_bytes) : 0;
-  put_little(at + type_at, static_cast<std::uint32_t>(type) | (check << length_check_shift));
+  put_little(at + type_at, static_cast<std::uint32_t>(type) | (length_check(payload_bytes) << length_check_shift));
   put_little(at + sequence_at, counter.next++);
   put_little(at, checksum(ByteView(out).substr(begun + frame_checked_from), counter.connection));
 }
@@ -176,8 +138,7 @@ Result<std::optional<Frame>> FrameReader::next() {
   }
   const std::size_t payload_bytes = get_little<std::uint32_t>(bytes.data() + payload_bytes_at);
   const auto type_and_check = get_little<std::uint32_t>(bytes.data() + type_at);
-  const std::uint32_t check = type_and_check >> length_check_shift;
-  if (check != 0 && check != length_check(payload_bytes)) {
+  if (type_and_check >> length_check_shift != length_check(payload_bytes)) {
     return corrupt("the length does not match its check");
   }
   const FrameRule* const rule = find_frame_rule(static_cast<FrameType>(static_cast<std::uint8_t>(type_and_check)));

@@ -58,7 +58,6 @@ struct FrameRule {
   FrameType type{};
   Lane lane{};  // The only lane that may carry this type. Pings and pongs may use any lane.
   std::size_t payload_bytes_max = 0;
-  std::uint16_t version_min = 0;  // A peer with an older protocol version closes the link if it gets this type.
 };
 // Returns nullptr for an unknown type.
 [[nodiscard]] const FrameRule* find_frame_rule(FrameType type);
@@ -68,33 +67,12 @@ inline constexpr std::size_t frame_header_bytes = 24;
 inline constexpr std::size_t frame_payload_bytes_max = limits::batch_bytes_max + (1U << 20) + 256;
 static_assert(frame_payload_bytes_max < (std::size_t{1} << 31));
 
-// The first version of the peer protocol that has the status frame. An older server would close the link on it.
-inline constexpr std::uint16_t status_frame_version = 3;
 inline constexpr std::size_t status_bytes_max = 256U << 10;
-// The first version that has the clock reading.
-inline constexpr std::uint16_t clock_reading_version = 4;
-// The first version in which servers repair each other's logs.
-inline constexpr std::uint16_t repair_version = 5;
-// The first version in which a leader announces its flushes.
-inline constexpr std::uint16_t early_commit_version = 5;
-// The first version that has the loss note among the bootstrap messages.
-inline constexpr std::uint16_t loss_note_version = 6;
-// The first protocol version that has paxos::ReportNote.
-inline constexpr std::uint16_t report_note_version = 8;
-// The first version in which followers count acknowledgements and confirm reads themselves.
-inline constexpr std::uint16_t shortcuts_version = 9;
-// The first protocol version with Standing.
-inline constexpr std::uint16_t standing_version = 10;
-// The first protocol version with FrameType::receiver_line.
-inline constexpr std::uint16_t receiver_line_version = 11;
-// The first protocol version in which a frame's header has a check of its length.
-inline constexpr std::uint16_t length_check_version = 11;
 
 // Numbers the frames in one direction of one connection.
 struct FrameCounter {
   std::uint64_t connection = 0;  // The Hello::connection that the dialing server sent.
   std::uint64_t next = 1;        // The number of the next frame.
-  std::uint16_t version = 0;     // The protocol version that is spoken on the connection.
 };
 
 // Appends a frame whose payload the caller writes between the two calls.

@@ -26,6 +26,15 @@ std::string frame_of(FrameType type, ByteView payload, FrameCounter counter = {.
   return out;
 }
 
+// Returns the header of a first frame that announces `payload_bytes`, with a matching check of that length.
+std::string header_of(FrameType type, std::size_t payload_bytes) {
+  std::string header = frame_of(FrameType::ping, "");
+  const auto length = static_cast<std::uint32_t>(payload_bytes);
+  put_little(header.data() + 8, length);
+  put_little(header.data() + 12, static_cast<std::uint32_t>(type) | (((length % 0xFF'FFFFU) + 1) << 8));
+  return header;
+}
+
 void feed(FrameReader& reader, ByteView bytes) {
   const std::span<char> room = reader.room(bytes.size());
   std::ranges::copy(bytes, room.begin());
@@ -39,16 +48,7 @@ Result<std::optional<Frame>> read_once(ByteView bytes, Lane lane = Lane::bulk) {
 }
 
 TEST(peer_frame, looks_like_this_for_ever) {
-  EXPECT_EQ(testing::hex(frame_of(FrameType::stream_writes, "ab")),
-            "3b144baccfd6a7f2"
-            "02000000"
-            "20000000"
-            "0100000000000000"
-            "6162");
-}
-
-TEST(peer_frame, of_version_11_looks_like_this_for_ever) {
-  const std::string bytes = frame_of(FrameType::receiver_line, "a:1:2", {.connection = connection, .version = 11});
+  const std::string bytes = frame_of(FrameType::receiver_line, "a:1:2");
   EXPECT_EQ(testing::hex(bytes),
             "cd654a1e95d788d0"
             "05000000"
@@ -60,9 +60,8 @@ TEST(peer_frame, of_version_11_looks_like_this_for_ever) {
 
 // F-109: otherwise the receiver would take later frames for the rest of this one, while the link seems to be alive.
 TEST(peer_frame, with_a_damaged_length_is_refused_at_its_header) {
-  const FrameCounter counter{.connection = connection, .version = length_check_version};
   for (const std::size_t payload_bytes : {0U, 1U, 255U, 70'000U}) {
-    const std::string bytes = frame_of(FrameType::stream_writes, std::string(payload_bytes, 'x'), counter);
+    const std::string bytes = frame_of(FrameType::stream_writes, std::string(payload_bytes, 'x'));
     ASSERT_TRUE(read_once(bytes).value()) << payload_bytes;
     for (std::size_t at = 8; at < 12; ++at) {
       for (int flipped = 1; flipped < 256; ++flipped) {
@@ -132,26 +131,27 @@ TEST(peer_frame, keeps_to_its_lane) {
 
 // S-103: a length is bounded by its type, and takes no memory before the bytes have come.
 TEST(peer_frame, does_not_take_memory_for_a_promise) {
-  std::string header = frame_of(FrameType::stream_writes, "").substr(0, frame_header_bytes);
-  put_little(header.data() + 8, static_cast<std::uint32_t>(frame_payload_bytes_max));
   FrameReader reader(Lane::bulk, connection);
-  feed(reader, header);
+  feed(reader, header_of(FrameType::stream_writes, frame_payload_bytes_max));
   EXPECT_FALSE(reader.next().value());
   EXPECT_LT(reader.room(4096).size(), 100'000U);
 
-  put_little(header.data() + 8, static_cast<std::uint32_t>(frame_payload_bytes_max + 1));
-  EXPECT_FALSE(read_once(header)) << "longer than any";
-  std::string small = frame_of(FrameType::heartbeat, "").substr(0, frame_header_bytes);
-  put_little(small.data() + 8, std::uint32_t{257});
-  EXPECT_FALSE(read_once(small, Lane::control)) << "longer than its type can be";
+  EXPECT_FALSE(read_once(header_of(FrameType::stream_writes, frame_payload_bytes_max + 1))) << "longer than any";
+  EXPECT_TRUE(read_once(header_of(FrameType::heartbeat, 256), Lane::control));
+  EXPECT_FALSE(read_once(header_of(FrameType::heartbeat, 257), Lane::control)) << "longer than its type can be";
 }
 
 TEST(peer_frame, of_an_unknown_type_is_refused_at_its_header) {
-  std::string header = frame_of(FrameType::ping, "");
-  for (const std::uint32_t type : {0U, 3U, 255U, 512U + 1U, 0xFFFFFF01U}) {
-    put_little(header.data() + 12, type);
-    EXPECT_FALSE(read_once(header.substr(0, frame_header_bytes))) << type;
+  for (const unsigned type : {0U, 6U, 255U}) {
+    EXPECT_FALSE(read_once(header_of(static_cast<FrameType>(type), 0))) << type;
   }
+}
+
+TEST(peer_frame, without_a_check_of_its_length_is_refused) {
+  std::string header = header_of(FrameType::stream_writes, 5);
+  ASSERT_TRUE(read_once(header));
+  header.replace(13, 3, 3, '\0');
+  EXPECT_FALSE(read_once(header));
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ void read_payload(const formats::Frame& frame) {
     if (!listed) {
       return;
     }
-    formats::encode_listed_servers(again, *listed, formats::listed_observers_version, counter);
+    formats::encode_listed_servers(again, *listed, counter);
   } else {
     const auto message = formats::decode_peer_message(frame);
     if (!message) {

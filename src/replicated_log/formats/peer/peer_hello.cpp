@@ -26,8 +26,8 @@ constexpr unsigned origin_is_bound = 1;
 constexpr unsigned origin_is_copy = 2;
 constexpr unsigned origin_has_had_leader = 4;
 
-// A handshake with an extended id (0 or above 254) carries this unused version range and placeholder ids. A server of
-// feature level 1 therefore refuses it and asks for an upgrade. The real versions and ids follow the fixed fields.
+// A handshake with an extended id (0 or above 254) carries this unused version range and placeholder ids. The real
+// versions and ids follow the fixed fields.
 constexpr VersionRange extended_mark{.lowest = UINT16_MAX, .highest = UINT16_MAX};
 constexpr std::size_t extension_bytes = 4 + 8 + 8;
 
@@ -220,6 +220,14 @@ std::string_view describe(Verdict verdict) {
       return "the cluster has removed this data directory and expects the server to set it aside and rejoin";
   }
   return "unknown reason from a newer version";
+}
+
+std::string describe_incompatible(NodeId server, VersionRange versions) {
+  return "server " + std::to_string(raw(server)) +
+         (versions.highest < known_versions.lowest
+              ? " runs Quorate 0.6.0 or earlier, which cannot run beside this release. Either stop all servers and "
+                "start them all on this release, or upgrade one server at a time to 0.7.0 first"
+              : " runs a later release that cannot run beside this one. Follow the upgrade steps of that release");
 }
 
 std::uint64_t address_digest(std::string_view host, std::uint16_t port) {

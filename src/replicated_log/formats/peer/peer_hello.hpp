@@ -29,12 +29,12 @@ enum class Lane : std::uint8_t {
 
 // The inclusive range of protocol versions that a server supports. Peers use their highest common version.
 struct VersionRange {
-  std::uint16_t lowest = 1;
-  std::uint16_t highest = 1;
+  std::uint16_t lowest = 0;
+  std::uint16_t highest = 0;
 
   friend bool operator==(const VersionRange&, const VersionRange&) = default;
 };
-inline constexpr VersionRange known_versions{.lowest = 1, .highest = 11};
+inline constexpr VersionRange known_versions{.lowest = 11, .highest = 11};
 // Returns the highest version in both ranges, or nothing if they do not overlap.
 [[nodiscard]] std::optional<std::uint16_t> common_version(VersionRange a, VersionRange b);
 
@@ -50,7 +50,7 @@ struct PeerIdentity {
 [[nodiscard]] std::string describe(const PeerIdentity& identity);
 
 // Describes where a server runs, so that peers can tell a restarted server from one that runs on a copy of its data
-// directory (F-706). All fields are zero if the peer's version does not send them.
+// directory (F-706).
 struct Origin {
   std::uint64_t address = 0;    // address_digest() of the server's own line, or 0 if unknown or a wildcard.
   Index last_index{};           // The last index in the server's log at startup.
@@ -98,6 +98,8 @@ enum class Verdict : std::uint8_t {
 };
 // Returns a description of the verdict for the logs of both servers.
 [[nodiscard]] std::string_view describe(Verdict verdict);
+// Tells the operator why `server`, which speaks `versions`, gets Verdict::version, and how to go on.
+[[nodiscard]] std::string describe_incompatible(NodeId server, VersionRange versions);
 
 struct HelloAnswer {
   VersionRange versions = known_versions;
@@ -110,7 +112,7 @@ struct HelloAnswer {
   friend bool operator==(const HelloAnswer&, const HelloAnswer&) = default;
 };
 
-// The maximum size of a Hello or HelloAnswer. The actual size depends on the sender's version.
+// The maximum size of a Hello or HelloAnswer.
 inline constexpr std::size_t hello_bytes_max = 1024;
 
 void encode_hello(std::string& out, const Hello& hello);

@@ -16,9 +16,16 @@ const PeerIdentity one{.cluster = {.high = 0xC1, .low = 0xC2},
                        .server = NodeId{1},
                        .incarnation = {.high = 0xA1, .low = 0xA2},
                        .start = 3};
-const Hello hello{
-    .versions = {}, .feature_level = 1, .sender = one, .receiver = NodeId{2}, .lane = Lane::bulk, .connection = 9};
-const HelloAnswer answer{.versions = {}, .feature_level = 1, .sender = one, .verdict = Verdict::foreign_cluster};
+// The greeting of every release has to decode, so that its sender can be refused with a reason.
+constexpr VersionRange first_release{.lowest = 1, .highest = 1};
+const Hello hello{.versions = first_release,
+                  .feature_level = 1,
+                  .sender = one,
+                  .receiver = NodeId{2},
+                  .lane = Lane::bulk,
+                  .connection = 9};
+const HelloAnswer answer{
+    .versions = first_release, .feature_level = 1, .sender = one, .verdict = Verdict::foreign_cluster};
 
 std::string encoded(const Hello& value) {
   std::string out;
@@ -173,9 +180,9 @@ TEST(peer_hello, refuses_what_contradicts_itself) {
 }
 
 TEST(peer_hello, finds_the_highest_common_version) {
-  EXPECT_EQ(common_version({.lowest = 1, .highest = 3}, {.lowest = 2, .highest = 5}), 3);
-  EXPECT_EQ(common_version({.lowest = 4, .highest = 5}, {.lowest = 1, .highest = 4}), 4);
-  EXPECT_EQ(common_version({.lowest = 1, .highest = 1}, {.lowest = 2, .highest = 2}), std::nullopt);
+  EXPECT_EQ(common_version({.lowest = 11, .highest = 13}, {.lowest = 12, .highest = 15}), 13);
+  EXPECT_EQ(common_version({.lowest = 14, .highest = 15}, {.lowest = 11, .highest = 14}), 14);
+  EXPECT_EQ(common_version({.lowest = 11, .highest = 11}, {.lowest = 12, .highest = 12}), std::nullopt);
 }
 
 }  // namespace

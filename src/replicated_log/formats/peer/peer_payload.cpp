@@ -110,7 +110,9 @@ void pass_fields(auto& io, Is<raft::LogReport> auto& message) {
   io.position(message.ceiling);
   io.position(message.configuration);
   io.flag(message.is_inquiry);
-  io.flag(message.accepts_loss);
+  bool reserved = false;  // The frame has a byte here that is always 0.
+  io.flag(reserved);
+  io.require(!reserved);
 }
 
 void pass_fields(auto& io, Is<raft::RepairRequest> auto& message) {

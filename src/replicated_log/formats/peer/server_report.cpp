@@ -206,13 +206,9 @@ Result<ServerReport> decode_report(const Blob& bytes) {
   reader.require(bytes.size() <= server_report_bytes_max);
   ServerReport report;
   pass_report(reader, report);
-  if (!reader.finished()) {  // A report of protocol version 8 ends here.
-    pass_groups(reader, report);
-  }
-  if (!reader.finished()) {  // A report of 0.6.0 ends here.
-    pass_abort(reader, report);
-    pass_histories(reader, report);
-  }
+  pass_groups(reader, report);
+  pass_abort(reader, report);
+  pass_histories(reader, report);
   (void)reader.rest();
   return reader.finished() ? Result<ServerReport>(std::move(report))
                            : failure(ErrorCode::corrupt, "a server's row is malformed");

@@ -16,7 +16,7 @@
 
 namespace quorate::formats {
 
-// What identifies the history that leads up to a last entry. A report of 0.6.0 has none of it.
+// What identifies the history that leads up to a last entry. A backup may have none of it.
 struct Ancestry {
   static constexpr std::size_t leaderships_max = 128;  // In a report, which has up to three lineages.
 

@@ -68,7 +68,7 @@ bool has_replaced_tail(const DataEnd& log, const DataEnd& data) {
 
 // Whether terms or times show that `log` and the committed entries of `data` are not one history, because neither goes
 // back along a log. Uncommitted entries of `log` count only if `data` knows no later term, which could have replaced
-// them. This needs no lineage in `data`, so it also judges backups, journals and reports of 0.6.0.
+// them. This needs no lineage in `data`, so it also judges backups, journals and data that 0.6.0 has stored.
 bool is_out_of_order(const DataEnd& log, const DataEnd& data) {
   const bool is_binding = data.term != Term{} && log.term >= std::max(data.ancestry.newest_term, data.term);
   if (is_binding && log.term > data.term && log.index <= data.ancestry.committed) {

@@ -39,9 +39,8 @@ struct PeerOptions {
   std::function<std::uint64_t()> random = nullptr;
   std::function<ImportDecision(const storage::DataDirectory&)> read_import = nullptr;
   Logger logger = {};
-  // The simulator varies these two. On a link with a shorter round trip, the additional messages of
-  // would cost more than the trip that they save.
-  formats::VersionRange versions = formats::known_versions;
+  // On a link with a shorter round trip, the additional messages of would cost more than the trip that
+  // they save. The simulator varies it.
   std::int64_t slow_round_trip_us = 1000;
 };
 

@@ -107,7 +107,7 @@ std::string Succession::find_obstacle(const View& view) const {
   const QuorumSystem listed{.voters = view.voters, .groups = view.groups};
   if (const std::vector<NodeId> missing = missing_voters(view); listed.meets_every_quorum(missing)) {
     return fmt::format(
-        "waiting for a {} of the listed voters to go on after the accepted loss. Start {} on 0.4.0 or later, "
+        "waiting for a {} of the listed voters to go on after the accepted loss. Start {} "
         "with all volumes mounted. Run quorate doctor",
         view.groups.empty() ? "majority" : "quorum", servers_named(missing));
   }

@@ -77,7 +77,7 @@ TEST_F(Leaving, no_timeout_stands_in_for_the_operator) {
 
 TEST_F(Leaving, the_accepting_member_stays_until_a_majority_would_follow) {
   notes(4, 10);
-  answers(2, damaged_cluster);  // An older release sends no notes, and would not follow.
+  answers(2, damaged_cluster);  // A member that sends no notes may not follow.
   const Succession::Step step = after_a_minute();
   EXPECT_FALSE(step.founds);
   EXPECT_THAT(step.wait, HasSubstr("Start servers 2, 3"));

@@ -87,8 +87,10 @@ Result<void> ClusterSearch::turn(Received received, MonoTime now, std::vector<pa
       holder_ = report.server;
     }
   }
-  founding_.restrain(
-      {.bars_bootstrap = !may_be_empty_ || holder_ != NodeId{}, .awaits_all = !may_be_empty_ && !has_had_data_});
+  // A server that cannot be asked may belong to a cluster, so it must not pass for absent.
+  const bool is_unsure = incompatible_ != NodeId{};
+  founding_.restrain({.bars_bootstrap = is_unsure || !may_be_empty_ || holder_ != NodeId{},
+                      .awaits_all = is_unsure || (!may_be_empty_ && !has_had_data_)});
   return BootstrapStage::turn(received, now, outgoing);
 }
 
@@ -97,6 +99,9 @@ bool ClusterSearch::is_over(MonoTime /*now*/) const {
 }
 
 std::string ClusterSearch::describe(const paxos::Report& report) const {
+  if (incompatible_ != NodeId{} && report.standing != paxos::Standing::member) {
+    return fmt::format("waiting for server {}, whose release cannot run beside this one", raw(incompatible_));
+  }
   if (is_after_loss_ && report.standing == paxos::Standing::restoring) {
     return "this server has left its cluster after an accepted loss, and waits for a majority of the listed voters to "
            "follow. Start them all with their data; one that does not follow says why in its log";

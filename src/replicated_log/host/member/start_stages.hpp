@@ -29,6 +29,9 @@ class StartStage {
   // Handles `received`, and replaces `outgoing` with the messages to send. Fails on a disk error.
   virtual Result<void> turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) = 0;
   [[nodiscard]] virtual bool is_over(MonoTime now) const = 0;
+  // Names a listed server that is running but cannot be asked, because it has no protocol version in common with this
+  // one. NodeId{} means that there is none.
+  virtual void set_incompatible(NodeId /*server*/) {}
 };
 
 // A stage that runs the bootstrap protocol, and logs what it is waiting for.
@@ -64,6 +67,7 @@ class ClusterSearch final : public BootstrapStage {
   [[nodiscard]] storage::Identity identity() const override;
   Result<void> turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) override;
   [[nodiscard]] bool is_over(MonoTime now) const override;
+  void set_incompatible(NodeId server) override { incompatible_ = server; }
   // Returns null until the data directory has durably recorded the cluster.
   [[nodiscard]] const paxos::Cluster* cluster() const { return founding_.cluster(); }
 
@@ -75,6 +79,7 @@ class ClusterSearch final : public BootstrapStage {
   bool may_be_empty_ = false;
   MonoTime next_look_{};  // When to look for the file `initialize` again.
   NodeId holder_{};       // A listed server whose directory is not empty.
+  NodeId incompatible_{};
 };
 
 // The startup stage for a server that is its cluster's only voter, although its configuration file lists more servers.

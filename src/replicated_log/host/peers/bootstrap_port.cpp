@@ -4,6 +4,7 @@
 
 #include "replicated_log/host/common/report_exchange.hpp"
 #include "replicated_log/host/startup/founding_desk.hpp"
+#include "replicated_log/node/members/listings.hpp"
 #include "replicated_log/node/members/relocation.hpp"
 
 namespace quorate::host {
@@ -13,6 +14,7 @@ BootstrapPort::BootstrapPort(const PeerOptions& options, const storage::Identity
                            .origin = {.address = node::listed_address(options.cluster.servers, options.node)},
                            .logger = options.logger},
             transport),
+      listed_(node::listed_ids(options.cluster.servers)),
       report_exchange_(options.cluster.report_exchange),
       incarnation_(identity_of(identity).incarnation) {
   port_.set_peers(node::listed_peers(options.cluster.servers, options.node), {}, transport.now());
@@ -44,6 +46,11 @@ void BootstrapPort::send(const std::vector<paxos::FoundingEnvelope>& messages) {
     port_.send(envelope.to, envelope.message);
   }
   port_.flush();
+}
+
+NodeId BootstrapPort::incompatible_server() const {
+  const auto found = std::ranges::find_if(listed_, [this](NodeId id) { return port_.is_incompatible(id); });
+  return found == listed_.end() ? NodeId{} : *found;
 }
 
 }  // namespace quorate::host

@@ -23,9 +23,12 @@ class BootstrapPort {
   // Replaces `received` with the messages that have arrived.
   void receive(MonoTime now, std::vector<PeerPort::FoundingReceived>& received);
   void send(const std::vector<paxos::FoundingEnvelope>& messages);
+  // Returns a listed server that is running, but has no protocol version in common with this one, or NodeId{}.
+  [[nodiscard]] NodeId incompatible_server() const;
 
  private:
   PeerPort port_;
+  std::vector<NodeId> listed_;
   std::shared_ptr<ReportExchange> report_exchange_;
   paxos::Incarnation incarnation_;
   std::vector<LinkEvent> events_;

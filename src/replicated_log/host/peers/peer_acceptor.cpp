@@ -184,8 +184,7 @@ bool PeerAcceptor::read_hello(Link& link) {
     return false;
   }
   const formats::Verdict verdict = admit(hello);
-  formats::encode_hello_answer(link.pipe.outgoing(), formats::HelloAnswer{.versions = config_.versions,
-                                                                          .feature_level = config_.supported_level,
+  formats::encode_hello_answer(link.pipe.outgoing(), formats::HelloAnswer{.feature_level = config_.supported_level,
                                                                           .sender = config_.self,
                                                                           .verdict = verdict,
                                                                           .origin = config_.origin,
@@ -196,7 +195,9 @@ bool PeerAcceptor::read_hello(Link& link) {
     const PeerTable::Neighbour* const known = table_.find(hello.sender.server);
     const bool has_crossed =
         verdict == formats::Verdict::outdated && known != nullptr && known->start == hello.sender.start;
-    if (!has_crossed && verdict != formats::Verdict::contested) {
+    if (verdict == formats::Verdict::version) {
+      table_.note_incompatible(hello.sender.server, hello.versions);
+    } else if (!has_crossed && verdict != formats::Verdict::contested) {
       table_.warn(hello.sender.server, false,
                   fmt::format("server {} at {} was refused: {}. Remote: {}; local: {}", raw(hello.sender.server),
                               link.address.host(), formats::describe(verdict), formats::describe(hello.sender),
@@ -212,8 +213,7 @@ bool PeerAcceptor::read_hello(Link& link) {
   link.announced_address = hello.origin.address;
   link.birth = hello.origin.birth;
   link.pinned_level = hello.pinned_level;
-  table_.open(link, (*greeting)->bytes, hello.sender, formats::within_pin(hello.feature_level, hello.pinned_level),
-              hello.versions);
+  table_.open(link, (*greeting)->bytes, hello.sender, formats::within_pin(hello.feature_level, hello.pinned_level));
   table_.want_flush(link);
   return true;
 }

@@ -223,8 +223,7 @@ void PeerDialer::fail_handshake(Link& link, std::string_view why) {
 }
 
 void PeerDialer::send_hello(Link& link) {
-  formats::encode_hello(link.pipe.outgoing(), formats::Hello{.versions = config_.versions,
-                                                             .feature_level = config_.supported_level,
+  formats::encode_hello(link.pipe.outgoing(), formats::Hello{.feature_level = config_.supported_level,
                                                              .sender = config_.self,
                                                              .receiver = link.peer,
                                                              .lane = link.lane,
@@ -260,8 +259,8 @@ bool PeerDialer::read_answer(Link& link) {
     link.birth = answer.origin.birth;
     link.pinned_level = answer.pinned_level;
     neighbour.reached = link.address;
-    table_.open(link, (*greeting)->bytes, answer.sender, formats::within_pin(answer.feature_level, answer.pinned_level),
-                answer.versions);
+    table_.open(link, (*greeting)->bytes, answer.sender,
+                formats::within_pin(answer.feature_level, answer.pinned_level));
     return true;
   }
   // The peer cannot tell yet whether this server has restarted, or is a second process on a copy of its data directory.
@@ -271,6 +270,12 @@ bool PeerDialer::read_answer(Link& link) {
     table_.close(link, formats::describe(verdict));
     redial.backoff_ms = 0;
     redial.back_off(clock_, contested_backoff_ms);
+    return false;
+  }
+  // Nothing else is concluded from a server that cannot join, so that no member is replaced on its account.
+  if (verdict == formats::Verdict::version) {
+    table_.note_incompatible(answer.sender.server, answer.versions);
+    close_refused(link, formats::describe(verdict));
     return false;
   }
   if (verdict == formats::Verdict::foreign_cluster) {
@@ -297,12 +302,16 @@ bool PeerDialer::read_answer(Link& link) {
   return false;
 }
 
-// Closes a link whose hello failed for a reason that is likely to last.
 void PeerDialer::give_up(Link& link, std::string_view why) {
+  table_.warn_cannot_connect(link.peer, link.address, why);
+  close_refused(link, why);
+}
+
+// Closes a link whose hello failed for a reason that is likely to last.
+void PeerDialer::close_refused(Link& link, std::string_view why) {
   Neighbour& neighbour = *table_.find(link.peer);
   Redial& redial = neighbour.redial[link.lane];
   ++stats_.refused;
-  table_.warn_cannot_connect(link.peer, link.address, why);
   table_.close(link, why);
   neighbour.waiting.clear();
   redial.back_off(clock_, Redial::backoff_ms_max);

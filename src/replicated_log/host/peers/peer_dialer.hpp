@@ -54,6 +54,7 @@ class PeerDialer {
   void use_addresses(Neighbour& neighbour, const Lookup::Addresses& addresses);
   void on_connect_failed(Neighbour& neighbour, formats::Lane lane, const net::Address& address, const Error& error);
   void give_up(Link& link, std::string_view why);
+  void close_refused(Link& link, std::string_view why);
 
   const PeerPortConfig& config_;
   PeerClock& clock_;

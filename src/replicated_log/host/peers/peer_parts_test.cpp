@@ -29,7 +29,7 @@ struct PortParts {
     PeerTable::Link& link = *table.add_link(std::move(*transport.connect(remote.address())), false, false);
     link.peer = other.server;
     link.lane = lane;
-    table.open(link, 0, other, 1, formats::known_versions);
+    table.open(link, 0, other, 1);
     return link;
   }
 

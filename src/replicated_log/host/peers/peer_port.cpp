@@ -10,6 +10,8 @@ namespace quorate::host {
 namespace {
 
 constexpr std::int64_t founding_idle_ms = 30'000;
+// How long the reason for a refusal counts. It spans several redials, each of which renews it.
+constexpr std::int64_t refusal_memory_ms = 5 * PeerTable::Redial::backoff_ms_max;
 // A gap between two loop iterations that exceeds this means that this server was stalled. Such a gap does not count
 // towards the peers' timeouts.
 constexpr std::int64_t own_stall_us_min = 4 * peer_tick_ms * 1000;
@@ -271,9 +273,6 @@ void PeerPort::send(NodeId to, const formats::PeerMessage& message) {
   const formats::FrameRule* const rule = formats::find_frame_rule(formats::frame_type_of(message));
   Neighbour* const neighbour = table_.find(to);
   Link* const link = neighbour != nullptr ? neighbour->route(rule->lane) : nullptr;
-  if (link != nullptr && neighbour->version < rule->version_min) {
-    return;
-  }
   if (link == nullptr || link->io.is_choked) {
     ++stats_.unsent;
     return;
@@ -293,9 +292,6 @@ void PeerPort::send(NodeId to, const formats::PeerMessage& message) {
 void PeerPort::send(NodeId to, const paxos::FoundingMessage& message) {
   Neighbour* const neighbour = table_.find(to);
   Link* const link = neighbour != nullptr ? neighbour->route(formats::Lane::founding) : nullptr;
-  if (link != nullptr && link->version < formats::first_version_with(message)) {
-    return;
-  }
   if (link != nullptr && link->pipe.unsent_bytes() < founding_queue_bytes_max) {
     link->last_founding_message = clock_.now;
     formats::encode_founding_message(link->pipe.outgoing(), message, link->pipe.counter());
@@ -324,7 +320,7 @@ void PeerPort::send_home(NodeId to, const paxos::FoundingMessage& message) {
 
 bool PeerPort::send_status(NodeId to, ByteView payload) {
   Link* const link = table_.member_control_link(to);
-  if (link == nullptr || link->version < formats::status_frame_version || payload.size() > formats::status_bytes_max ||
+  if (link == nullptr || payload.size() > formats::status_bytes_max ||
       link->pipe.unsent_bytes() > formats::status_bytes_max) {
     return false;
   }
@@ -496,11 +492,6 @@ std::string_view PeerPort::our_line_at(NodeId peer) const {
   return link != nullptr ? link->our_line : std::string_view();
 }
 
-std::uint16_t PeerPort::version_of(NodeId peer) const {
-  const Neighbour* const neighbour = table_.find(peer);
-  return neighbour != nullptr ? neighbour->version : std::uint16_t{0};
-}
-
 std::int64_t PeerPort::round_trip_us(NodeId peer) const {
   const Link* const link = table_.member_control_link(peer);
   return link != nullptr ? link->round_trip.shortest_us() : 0;
@@ -529,10 +520,15 @@ void PeerPort::reset_traffic() {
 }
 
 bool PeerPort::is_foreign(NodeId peer) const {
-  constexpr std::int64_t remembered_ms = 5 * PeerTable::Redial::backoff_ms_max;
   const Neighbour* const neighbour = table_.find(peer);
   return neighbour != nullptr && neighbour->foreign_at &&
-         clock_.now < after_ms(*neighbour->foreign_at, remembered_ms) && !is_connected(peer);
+         clock_.now < after_ms(*neighbour->foreign_at, refusal_memory_ms) && !is_connected(peer);
+}
+
+bool PeerPort::is_incompatible(NodeId peer) const {
+  const Neighbour* const neighbour = table_.find(peer);
+  return neighbour != nullptr && neighbour->incompatible_at &&
+         clock_.now < after_ms(*neighbour->incompatible_at, refusal_memory_ms);
 }
 
 std::string PeerPort::trouble_with(NodeId peer) const {

@@ -81,8 +81,8 @@ class PeerPort {
   void send(NodeId to, const paxos::FoundingMessage& message);
   // Like send(), but dials the peer's configured address even if the peer has connected to this server.
   void send_home(NodeId to, const paxos::FoundingMessage& message);
-  // Queues a status frame for a member. Returns false and drops it if there is no link, the member's release does not
-  // know the frame, or the link is backed up. A status frame never causes a Raft message to be dropped.
+  // Queues a status frame for a member. Returns false and drops it if there is no link, or the link is backed up.
+  // A status frame never causes a Raft message to be dropped.
   bool send_status(NodeId to, ByteView payload);
   // Writes once to every link that has queued output.
   void flush();
@@ -119,8 +119,6 @@ class PeerPort {
   [[nodiscard]] const formats::ListedServers* listed_by(NodeId peer) const;
   // The value of this server's line in the member's file; empty if it is not connected or has not sent it.
   [[nodiscard]] std::string_view our_line_at(NodeId peer) const;
-  // The protocol version of the latest control lane with this peer, even a closed one, or 0 if there was none.
-  [[nodiscard]] std::uint16_t version_of(NodeId peer) const;
   // The shortest recent round trip to the member, or 0 if none has been measured.
   [[nodiscard]] std::int64_t round_trip_us(NodeId peer) const;
   // The logged reason why there is no link; empty if none is known.
@@ -128,6 +126,8 @@ class PeerPort {
   // Whether the member is disconnected, and in the last few seconds a server with its id has said that it belongs to
   // another cluster.
   [[nodiscard]] bool is_foreign(NodeId peer) const;
+  // Whether, in the last few seconds, a server with this id has greeted without a common protocol version.
+  [[nodiscard]] bool is_incompatible(NodeId peer) const;
   [[nodiscard]] PeerTraffic traffic_with(NodeId peer) const;
   // The number of bytes that were queued for the peer and that TCP has not acknowledged yet.
   [[nodiscard]] std::uint64_t bytes_queued_for(NodeId peer) const;

@@ -87,18 +87,72 @@ TEST(peer_port, carries_status_frames_between_members_only) {
   EXPECT_EQ(received.front().second.view(), "from a member");
 }
 
-// it would close the link on a frame that it does not know.
-TEST(peer_port, sends_no_status_frame_to_an_older_release) {
-  PeerNode one(identity_of(1));
-  one.know({{.id = NodeId{2}, .incarnation = identity_of(2).incarnation, .host = {}}});
-  Stranger older(one);
+constexpr formats::VersionRange too_old{.lowest = 1, .highest = formats::known_versions.lowest - 1};
+constexpr std::string_view upgrade_step =
+    "server 2 runs Quorate 0.6.0 or earlier, which cannot run beside this release. Either stop all servers and start "
+    "them all on this release, or upgrade one server at a time to 0.7.0 first";
+
+PeerPortConfig first_with_log(std::vector<std::string>& warnings) {
+  const auto keep = [&warnings](LogLevel level, std::string_view line) {
+    if (level == LogLevel::warning) {
+      warnings.emplace_back(line);
+    }
+  };
+  return {.self = identity_of(1), .logger = {.sink = keep}};
+}
+
+// Greets `node` as server 2, and returns the verdict.
+formats::Verdict verdict_for(PeerNode& node, formats::VersionRange versions, formats::Lane lane) {
+  Stranger peer(node);
   std::string greeting;
   formats::encode_hello(
-      greeting,
-      {.versions = {.lowest = 1, .highest = 2}, .sender = identity_of(2), .receiver = NodeId{1}, .connection = 1});
-  older.say(greeting);
-  ASSERT_TRUE(run_until({&one}, [&] { return one.port().is_connected(NodeId{2}); }));
-  EXPECT_FALSE(one.port().send_status(NodeId{2}, "status"));
+      greeting, {.versions = versions, .sender = identity_of(2), .receiver = NodeId{1}, .lane = lane, .connection = 1});
+  peer.say(greeting);
+  EXPECT_TRUE(run_until({&node}, [&] { return !peer.listen().empty(); }));
+  return formats::decode_hello_answer(peer.listen()).value().value().value.verdict;
+}
+
+TEST(peer_port, refuses_an_older_release_on_every_lane_and_logs_the_step_once) {
+  std::vector<std::string> warnings;
+  PeerNode one(first_with_log(warnings));
+  one.know({{.id = NodeId{2}, .incarnation = identity_of(2).incarnation, .host = {}}});
+  for (const formats::Lane lane : {formats::Lane::founding, formats::Lane::control, formats::Lane::bulk}) {
+    EXPECT_EQ(verdict_for(one, too_old, lane), formats::Verdict::version);
+  }
+  EXPECT_EQ(warnings, std::vector{std::string(upgrade_step)});
+  EXPECT_EQ(one.port().trouble_with(NodeId{2}), upgrade_step);
+  EXPECT_TRUE(one.events.empty()) << "it is neither connected nor gone";
+  EXPECT_TRUE(one.port().is_incompatible(NodeId{2}));
+
+  const formats::VersionRange upgraded{.lowest = too_old.lowest, .highest = formats::known_versions.lowest};
+  EXPECT_EQ(verdict_for(one, upgraded, formats::Lane::control), formats::Verdict::welcome) << "0.7.0 greets like this";
+  EXPECT_FALSE(one.port().is_incompatible(NodeId{2}));
+}
+
+TEST(peer_port, concludes_nothing_else_from_the_refusal_by_an_older_release) {
+  std::vector<std::string> warnings;
+  PeerNode one(first_with_log(warnings));
+  net::Listener older = testing::any_listener();
+  one.know({{.id = NodeId{2}, .incarnation = {.high = 99}, .host = "127.0.0.1", .port = older.address().port()}});
+  std::string answer;
+  formats::encode_hello_answer(answer,
+                               {.versions = too_old, .sender = identity_of(2), .verdict = formats::Verdict::version});
+  std::vector<Stranger> links;
+  ASSERT_TRUE(run_until({&one}, [&] {
+    net::Listener::Accepted accepted;
+    if (older.accept(accepted) == net::Listener::Outcome::accepted) {
+      links.emplace_back(std::move(accepted.stream)).say(answer);
+    }
+    return one.port().stats().refused >= 2;
+  }));
+  EXPECT_EQ(warnings, std::vector{std::string(upgrade_step)});
+  EXPECT_TRUE(one.events.empty());
+  EXPECT_TRUE(one.port().strangers().empty()) << "another data directory there must not replace the member's";
+  EXPECT_FALSE(one.port().is_removed() || one.port().is_wanted_anew() || one.port().is_refused_as_copy());
+  EXPECT_TRUE(one.port().is_incompatible(NodeId{2}));
+  one.let_pass(6000);
+  one.turn();
+  EXPECT_FALSE(one.port().is_incompatible(NodeId{2})) << "it has stopped answering";
 }
 
 // R-801, K-06, K-37: who connects is told why, and both sides have refused, also where a server of another cluster has
@@ -323,14 +377,11 @@ TEST(peer_port, gives_up_who_is_silent_but_not_after_a_pause_of_its_own) {
 }
 
 // Server 2's lane for large messages, by hand: its greeting has been answered.
-Stranger greet_as_second(PeerNode& node, formats::VersionRange versions = formats::known_versions) {
+Stranger greet_as_second(PeerNode& node) {
   Stranger member(node);
   std::string greeting;
-  formats::encode_hello(greeting, {.versions = versions,
-                                   .sender = identity_of(2),
-                                   .receiver = NodeId{1},
-                                   .lane = formats::Lane::bulk,
-                                   .connection = 1});
+  formats::encode_hello(
+      greeting, {.sender = identity_of(2), .receiver = NodeId{1}, .lane = formats::Lane::bulk, .connection = 1});
   member.say(greeting);
   EXPECT_TRUE(run_until({&node}, [&] { return !member.listen().empty(); }));
   return member;
@@ -373,22 +424,6 @@ TEST(peer_port, who_takes_everything_and_answers_no_ping_is_silent) {
     member.listen();
   }
   EXPECT_TRUE(member.is_over());
-}
-
-// Version 10 has no check of the length, and would close the link on a frame that has one.
-TEST(peer_port, sends_the_length_check_only_to_a_peer_that_knows_it) {
-  for (const std::uint16_t version : {std::uint16_t{10}, formats::length_check_version}) {
-    PeerNode one(identity_of(1));
-    PeerNode two(identity_of(2));
-    one.know({two.as_peer()});
-    Stranger member = greet_as_second(one, {.lowest = 1, .highest = version});
-    const std::size_t greeting_bytes = member.listen().size();
-    one.send(two, part_of_snapshot(100, 0));
-    ASSERT_TRUE(
-        run_until({&one}, [&] { return member.listen().size() > greeting_bytes + formats::frame_header_bytes; }));
-    const std::string check(member.listen().substr(greeting_bytes + 13, 3));
-    EXPECT_EQ(check != std::string(3, '\0'), version == formats::length_check_version) << version;
-  }
 }
 
 TEST(peer_port, who_owes_the_rest_of_a_frame_is_not_pinged) {  // F-109

@@ -99,8 +99,7 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
                          .listed = options_.reconfig_enabled ? formats::ListedServers()
                                                              : node::report_of_lines(options_.cluster.servers, groups_),
                          .line_of = [this](NodeId id) { return node::line_to_report(listed_, id); },
-                         .logger = options_.logger,
-                         .versions = options_.versions},
+                         .logger = options_.logger},
           transport),
       founding_(options_, storage.directory(), member_of(cluster)),
       membership_(membership_settings(options_, storage.directory(), transport),
@@ -144,9 +143,7 @@ void PeerService::receive(MonoTime now) {
   }
   port_.take_messages(messages_);
   for (PeerPort::Received& received : messages_) {
-    if (port_.version_of(received.from) >= formats::standing_version) {
-      node_.gate().note_sender(received.from, received.process, received.is_guest);
-    }
+    node_.gate().note_sender(received.from, received.process, received.is_guest);
     const bool is_standing = std::holds_alternative<formats::Standing>(received.message);
     deliver(received.from, received.message);
     if (is_standing) {
@@ -160,7 +157,7 @@ void PeerService::receive(MonoTime now) {
 }
 
 void PeerService::deliver(NodeId from, formats::PeerMessage& message) {
-  if (port_.version_of(from) >= formats::standing_version && !node_.gate().admits(from, message)) {
+  if (!node_.gate().admits(from, message)) {
     return;
   }
   observer_.before_message(from, message, turn_);
@@ -181,7 +178,7 @@ void PeerService::take_link_events(MonoTime now) {
       node_.gate().disconnected(event.peer);
     }
     if (port_.is_connected(event.peer)) {
-      node_.gate().connected(event.peer, port_.version_of(event.peer) >= formats::standing_version);
+      node_.gate().connected(event.peer);
     }
     switch (event.change) {
       case LinkChange::connected:
@@ -225,7 +222,6 @@ node::PeerLinks::State PeerService::PortLinks::state_of(NodeId peer) const {
   return {.is_connected = port_.is_connected(peer),
           .is_reached = port_.is_reached(peer),
           .feature_level = port_.feature_level_of(peer),
-          .protocol_version = port_.version_of(peer),
           .announced_address = port_.announced_address(peer),
           .listed = port_.listed_by(peer),
           .our_line = port_.our_line_at(peer)};
@@ -240,8 +236,7 @@ void PeerService::set_peers(node::PeerList list, MonoTime now) {
 void PeerService::describe_links() {
   for (const raft::Member& member : node_.core().configuration().members) {
     node_.mutable_core().set_link(member.id,
-                                  {.has_shortcuts = port_.version_of(member.id) >= formats::shortcuts_version,
-                                   .is_slow = port_.round_trip_us(member.id) >= options_.slow_round_trip_us});
+                                  {.is_slow = port_.round_trip_us(member.id) >= options_.slow_round_trip_us});
     // Without a leader, a copy promises nothing, so the operator may still go back to its original.
     if (const auto birth = port_.birth_of(member.id); birth && node_.core().leader() != NodeId{}) {
       node_.levels().set_member_birth(member.id, *birth);
@@ -364,7 +359,7 @@ void PeerService::tell_withheld_vote(MonoTime now) {
             ? describe_holder(verdict.holder, node_.core().configuration())
             : fmt::format(
                   "this server does not vote, because its data directory is a copy, and {} may "
-                  "have later writes. Start all servers, with 0.6.0 or later. If you cannot, but the directory was "
+                  "have later writes. Start all servers. If you cannot, but the directory was "
                   "copied after this server had stopped, and the original has not run since, create the file {} in it, "
                   "and restart this server. Both ways keep the sessions and the history. Never create that file in a "
                   "backup or an older copy{}",
@@ -439,8 +434,8 @@ std::string PeerService::difference_remedy() const {
   if (const std::string dropped = dropped_voters(); !dropped.empty()) {
     return fmt::format(
         "The cluster has no quorum without {}, which the files of other voters have dropped. Stop no server yet. Give "
-        "all running members the same server lines, and restart them one at a time. To leave old hosts behind, run "
-        "0.7.0 or later on all servers, and remove the old hosts' lines only from the new hosts' files.",
+        "all running members the same server lines, and restart them one at a time. To leave old hosts behind, "
+        "remove the old hosts' lines only from the new hosts' files.",
         dropped);
   }
   const raft::Configuration& logged = node_.core().configuration();

@@ -176,9 +176,10 @@ formats::Verdict PeerTable::check_restart(const formats::PeerIdentity& other, fo
 }
 
 void PeerTable::open(Link& link, std::size_t greeting_bytes, const formats::PeerIdentity& other,
-                     std::uint32_t feature_level, formats::VersionRange versions) {
+                     std::uint32_t feature_level) {
   Neighbour& neighbour = neighbours_[link.peer];
   neighbour.peer.id = link.peer;
+  neighbour.incompatible_at.reset();
   if (link.lane == formats::Lane::control && neighbour.route(link.lane) == nullptr) {
     neighbour.traffic = {.established = transport_.wall_time()};
   }
@@ -199,10 +200,7 @@ void PeerTable::open(Link& link, std::size_t greeting_bytes, const formats::Peer
     }
     clock_.tick_by(clock_.now);
   }
-  link.version = formats::common_version(config_.versions, versions).value_or(0);
-  link.pipe.counter().version = link.version;
   if (link.lane == formats::Lane::control) {
-    neighbour.version = link.version;
     report_listed(link);
   }
   if (link.lane != formats::Lane::founding) {
@@ -214,12 +212,12 @@ void PeerTable::open(Link& link, std::size_t greeting_bytes, const formats::Peer
 
 // The list is sent on every new link, so the peer always sees the configuration file of the current process.
 void PeerTable::report_listed(Link& link) {
-  if (link.version >= formats::listed_servers_version && !config_.listed.ids.empty()) {
-    formats::encode_listed_servers(link.pipe.outgoing(), config_.listed, link.version, link.pipe.counter());
+  if (!config_.listed.ids.empty()) {
+    formats::encode_listed_servers(link.pipe.outgoing(), config_.listed, link.pipe.counter());
     want_flush(link);
   }
   // A server that announces no address lists itself by a wildcard, and needs to be told how the others reach it.
-  if (link.version >= formats::receiver_line_version && link.announced_address == 0 && config_.line_of) {
+  if (link.announced_address == 0 && config_.line_of) {
     if (const std::string line = config_.line_of(link.peer); !line.empty()) {
       std::string& out = link.pipe.outgoing();
       const std::size_t begun = formats::begin_frame(out);
@@ -391,6 +389,14 @@ void PeerTable::warn_cannot_connect(NodeId peer, const net::Address& address, st
   warn(peer, true,
        fmt::format("cannot connect to server {0} at {1}: {2} [Cannot open channel to {0} at election address /{1}]",
                    raw(peer), net::describe(address), why));
+}
+
+// Both directions count as outbound here, so that the line appears once, whichever side dials.
+void PeerTable::note_incompatible(NodeId peer, formats::VersionRange versions) {
+  if (Neighbour* const neighbour = find(peer)) {
+    neighbour->incompatible_at = clock_.now;
+  }
+  warn(peer, /*is_outbound=*/true, formats::describe_incompatible(peer, versions));
 }
 
 }  // namespace quorate::host

@@ -57,7 +57,6 @@ class PeerTable {
     std::uint32_t pinned_level = 0;
     formats::ListedServers listed = {};
     std::string our_line = {};  // This server's line in the other side's configuration file, if it has sent that.
-    std::uint16_t version = 0;  // The negotiated protocol version, on a control lane.
     MonoTime opened{};
     MonoTime last_input{};
     MonoTime last_founding_message{};
@@ -103,8 +102,9 @@ class PeerTable {
     PerLane<Link*> outbound{};  // The links that we dialed, including those still in their handshake.
     PerLane<Link*> inbound{};   // The links that the peer dialed, once they are open.
     PerLane<Redial> redial{};
-    std::unique_ptr<Lookup> lookup;      // The DNS lookup in progress.
-    std::optional<MonoTime> foreign_at;  // When the peer last said that it belongs to another cluster.
+    std::unique_ptr<Lookup> lookup;           // The DNS lookup in progress.
+    std::optional<MonoTime> foreign_at;       // When the peer last said that it belongs to another cluster.
+    std::optional<MonoTime> incompatible_at;  // When the peer last greeted without a common protocol version.
     std::string lookup_host;
     MonoTime lookup_started{};
     std::vector<net::Address> addresses;  // From the last successful lookup.
@@ -114,7 +114,6 @@ class PeerTable {
     std::uint64_t start = 0;              // The highest start counter admitted from this member.
     std::uint64_t announced_address = 0;  // The hash of the address that the member's newest process announced.
     node::RestartCheck restart_check;
-    std::uint16_t version = 0;    // The protocol version of the latest control lane, even a closed one.
     paxos::Incarnation stranger;  // Another incarnation that answers at the member's address.
     bool is_connected = false;    // Whether `connected`, rather than `lost`, was reported last.
     bool is_alive = false;        // A link has been open since `gone` was last reported.
@@ -139,7 +138,7 @@ class PeerTable {
 
   // Replaces the known peers, and closes the links of removed incarnations.
   void set_peers(std::vector<Peer> peers, paxos::Seats removed);
-  // Sends the server ids of our configuration file on an open control lane, if the peer's release knows that frame.
+  // Sends the server ids of our configuration file on an open control lane.
   void report_listed(Link& link);
   // Drops the peers that have no address, no incarnation and no link.
   void forget_unlisted();
@@ -164,8 +163,7 @@ class PeerTable {
   [[nodiscard]] formats::Verdict check_restart(const formats::PeerIdentity& other, formats::Lane lane,
                                                const formats::Origin& origin);
   // Opens a link whose hello both sides have accepted. The other side's greeting took `greeting_bytes`.
-  void open(Link& link, std::size_t greeting_bytes, const formats::PeerIdentity& other, std::uint32_t feature_level,
-            formats::VersionRange versions);
+  void open(Link& link, std::size_t greeting_bytes, const formats::PeerIdentity& other, std::uint32_t feature_level);
   // Destroys the link, and schedules a redial if it was outbound. `why` is for the log.
   void close(Link& link, std::string_view why);
   void close_if(NodeId peer, std::string_view why, const std::function<bool(const Link&)>& matches);
@@ -192,6 +190,8 @@ class PeerTable {
   // most once a second.
   void warn(NodeId peer, bool is_outbound, std::string text);
   void warn_cannot_connect(NodeId peer, const net::Address& address, std::string_view why);
+  // Records and logs that `peer` has greeted with `versions`, none of which this server speaks.
+  void note_incompatible(NodeId peer, formats::VersionRange versions);
 
  private:
   void set_peer(Neighbour& neighbour, Peer peer);

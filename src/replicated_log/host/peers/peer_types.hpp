@@ -44,7 +44,6 @@ struct PeerPortConfig {
   // Optional. Returns the value of a server's line in our configuration file, or an empty string if there is none.
   std::function<std::string(NodeId)> line_of = {};
   Logger logger = {};
-  formats::VersionRange versions = formats::known_versions;
 
   // Returns how long a link may be silent before it is closed (F-110). Lanes other than the control lane get more time,
   // because their pings may be queued behind megabytes of data.

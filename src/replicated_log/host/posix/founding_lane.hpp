@@ -23,6 +23,7 @@ class FoundingLane {
   // Waits briefly for messages, which replace `received`. Returns false if the server has been asked to stop.
   bool wait(std::vector<PeerPort::FoundingReceived>& received);
   void send(const std::vector<paxos::FoundingEnvelope>& messages) { port_.send(messages); }
+  [[nodiscard]] NodeId incompatible_server() const { return port_.incompatible_server(); }
   [[nodiscard]] std::vector<net::Listener> take_listeners() { return transport_.take_listeners(); }
 
  private:

@@ -35,6 +35,7 @@ Started<void> PeerStart::run(StartStage& stage, std::string_view if_stopped) {
     if (!lane.wait(received)) {
       return start_failure(StartFailure::Kind::stopped, std::string(if_stopped));
     }
+    stage.set_incompatible(lane.incompatible_server());
     if (const Result<void> turned = stage.turn(received, net::monotonic_now(), outgoing); !turned) {
       return start_failure(StartFailure::Kind::unusable, turned.error().message);
     }

@@ -30,8 +30,7 @@ std::vector<NodeId> voters_kept_by(const formats::ListedServers& file, const std
 // Returns the quorums that ZooKeeper would use with this file.
 QuorumSystem quorums_in_file(const formats::ListedServers& file) {
   QuorumSystem quorums{.groups = file.groups};
-  std::ranges::set_difference(file.ids, file.observers.value_or(std::vector<NodeId>()),
-                              std::back_inserter(quorums.voters));
+  std::ranges::set_difference(file.ids, file.observers, std::back_inserter(quorums.voters));
   return quorums;
 }
 

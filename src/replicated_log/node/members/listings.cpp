@@ -125,8 +125,8 @@ void Listings::note_demotion(const raft::Configuration& current, const Reachable
 void Listings::note_roles(const formats::ListedServers& listed) {
   for (const formats::ServerLine& line : own_) {
     const NodeId id = node_id(line.id);
-    if (!listed.observers || !std::ranges::binary_search(listed.ids, id) ||
-        std::ranges::binary_search(*listed.observers, id) != line.observer) {
+    if (!std::ranges::binary_search(listed.ids, id) ||
+        std::ranges::binary_search(listed.observers, id) != line.observer) {
       disputed_.insert(id);
     }
   }

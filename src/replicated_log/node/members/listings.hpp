@@ -45,8 +45,8 @@ struct MemberReport {
   bool has_acknowledged = false;  // The member has acknowledged an entry from this leader in the current term.
   // The member has acknowledged entries, and is so close behind that the leader still has all the rest in memory.
   bool has_caught_up = false;
-  // The servers that the member's file lists. Null if the member has not reported them, because it runs an older
-  // release, has reconfig enabled, or has only just connected.
+  // The servers that the member's file lists. Null if the member has not reported them, because it has reconfig
+  // enabled, or has only just connected.
   const formats::ListedServers* listed = nullptr;
 };
 

@@ -119,7 +119,7 @@ TEST_F(ListingsOfFive, a_leader_that_no_file_lists_leaves_last) {
 
 TEST_F(ListingsOfFive, a_reachable_member_without_a_report_blocks_every_retirement) {
   reports[4] = {.is_linked = true, .has_acknowledged = true, .listed = nullptr};
-  EXPECT_EQ(retired_within(60'000), 0U) << "an older release may still list server 5";
+  EXPECT_EQ(retired_within(60'000), 0U) << "its file may still list server 5";
 }
 
 TEST_F(ListingsOfFive, a_minority_of_reports_retires_nobody) {
@@ -253,8 +253,7 @@ TEST_F(RolesInFiles, one_reachable_file_that_differs_or_is_unknown_prevents_a_ch
   start("vvvo", "vvvv");
   const formats::ListedServers old_file = report_of_lines(lines_of("vvvo"));
   const formats::ListedServers shorter = report_of_lines(lines_of("vvv"));
-  const formats::ListedServers older_release{.ids = file.ids};
-  for (const formats::ListedServers* other : {&old_file, &shorter, &older_release, decltype(&shorter){}}) {
+  for (const formats::ListedServers* other : {&old_file, &shorter, decltype(&shorter){}}) {
     reports[3].listed = other;
     EXPECT_EQ(changes(), Steps{});
   }
@@ -302,8 +301,7 @@ TEST_F(MoveToNewHosts, the_old_hosts_become_observers_in_one_change_and_vote_aga
 TEST_F(MoveToNewHosts, a_listed_observer_is_promoted_in_the_same_change_once_it_has_caught_up_and_stays_a_voter) {
   current.members.clear();
   start("vvvvvo", "vvvvvo");
-  const formats::ListedServers all_voting{.ids = new_hosts.ids, .observers = std::vector<NodeId>()};
-  reports[4].listed = reports[5].listed = &all_voting;
+  reports[4].listed = reports[5].listed = &new_hosts;
   EXPECT_EQ(demoted_within(10'000), "") << "server 6 still has its old file";
   reports[6] = {};
   EXPECT_EQ(demoted_within(4000), "") << "server 6 restarts";

@@ -47,9 +47,8 @@ void ClockKeeper::take_readings() {
   received_.clear();
 }
 
-// Advances the log time to that of the newest entry. Entries reveal a clock step before the leader's reading does, and
-// a leader of an older release sends no readings at all. Only tick() may call this. Otherwise a pause could be counted
-// twice: in the entries' times and by the next tick.
+// Advances the log time to that of the newest entry. Entries reveal a clock step before the leader's reading does.
+// Only tick() may call this. Otherwise a pause could be counted twice: in the entries' times and by the next tick.
 void ClockKeeper::follow_log() {
   if (is_known_) {
     clock_.skip_to(core_.newest_time());

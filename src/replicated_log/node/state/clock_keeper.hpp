@@ -46,7 +46,6 @@ class ClockKeeper {
 
   // Queues a peer's clock reading. The next tick() processes it, because only then is the monotonic time up to date.
   void receive(NodeId from, formats::ClockReading reading);
-  void note_unreadable(NodeId server) { clocks_.note_unreadable(server); }
   // Makes the next report() send a reading.
   void report_soon() { next_report_ = {}; }
   // Sends this server's reading to the other members, if one is due.

@@ -28,10 +28,9 @@ HistoryGate::HistoryGate(raft::Core& core, formats::Lineage stored)
   update_lineage();
 }
 
-void HistoryGate::connected(NodeId peer, bool has_standings) {
+void HistoryGate::connected(NodeId peer) {
   Peer& link = peers_[peer];
   link.is_connected = true;
-  link.has_standings = has_standings;
   link.is_owed_standing = true;
   link.next_query = {};
 }
@@ -136,8 +135,7 @@ void HistoryGate::update_promise() {
 
 bool HistoryGate::may_be_in_doubt(NodeId peer) const {
   const auto found = peers_.find(peer);
-  return found == peers_.end() ||
-         (found->second.standing ? found->second.standing->is_in_doubt : found->second.has_standings);
+  return found == peers_.end() || !found->second.standing || found->second.standing->is_in_doubt;
 }
 
 formats::SnapshotPhase HistoryGate::snapshot_phase(NodeId peer) const {
@@ -182,7 +180,7 @@ void HistoryGate::take_output(std::vector<formats::PeerEnvelope>& messages) {
       core_.role() == raft::Role::leader && std::exchange(announced_, core_.term()) != core_.term();
   for (auto& [id, peer] : peers_) {
     const bool asks = (is_fresh_ || peer.has_forked || !peer.standing || !peer.held.empty()) && now_ >= peer.next_query;
-    if ((std::exchange(peer.is_owed_standing, false) || asks || is_new_leader) && peer.has_standings) {
+    if (std::exchange(peer.is_owed_standing, false) || asks || is_new_leader) {
       formats::Standing own = own_standing();
       own.sequence = ++sequence_;
       own.wants_answer = asks;

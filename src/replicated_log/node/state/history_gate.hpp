@@ -24,9 +24,9 @@ class HistoryGate {
   // `stored` is the lineage of the snapshot from which the core has started.
   HistoryGate(raft::Core& core, formats::Lineage stored);
 
-  // ---- For the host of a server with peers. `has_standings` is false for a peer of 0.5.0.
+  // ---- For the host of a server with peers.
 
-  void connected(NodeId peer, bool has_standings);
+  void connected(NodeId peer);
   void disconnected(NodeId peer);
   // Call this now and then, because the end of a half-open connection is not reported.
   void check_connections(const std::function<bool(NodeId)>& is_connected);
@@ -64,7 +64,6 @@ class HistoryGate {
 
  private:
   struct Peer {
-    bool has_standings = true;
     bool is_owed_standing = false;
     bool has_forked = false;
     bool is_connected = false;

@@ -29,8 +29,8 @@ class Gate : public ::testing::Test {
   void start(const formats::Lineage& stored = {}) {
     core = std::make_unique<raft::Core>(config, disk, Blob::copy("n"), Prng(1));
     gate = std::make_unique<HistoryGate>(*core, stored);
-    gate->connected(NodeId{2}, true);
-    gate->connected(NodeId{3}, true);
+    gate->connected(NodeId{2});
+    gate->connected(NodeId{3});
     (void)gate->tick(now, false);
     std::vector<formats::PeerEnvelope> sent;
     gate->take_output(sent);
@@ -166,7 +166,7 @@ TEST_F(Gate, a_voter_that_comes_and_goes_does_not_renew_its_wait) {  // R-142
     gate->disconnected(NodeId{4});
     run(5);
     answers[4] = ahead;
-    gate->connected(NodeId{4}, true);
+    gate->connected(NodeId{4});
     run(40);
     EXPECT_EQ(core->vote_floor(), floor);
   }
@@ -225,20 +225,20 @@ TEST_F(GateWithObserver, a_dead_or_slow_one_is_awaited_as_long_as_a_voter) {  //
   EXPECT_EQ(core->vote_floor(), raft::unbounded);
   run(1);
   EXPECT_EQ(core->vote_floor(), at(1, 2));
-  gate->connected(NodeId{4}, true);
+  gate->connected(NodeId{4});
   run(9);
   EXPECT_EQ(core->vote_floor(), raft::unbounded);
   run(1);
   EXPECT_EQ(core->vote_floor(), at(1, 2));
   gate->disconnected(NodeId{4});
-  gate->connected(NodeId{4}, true);
+  gate->connected(NodeId{4});
   run(1);
   EXPECT_EQ(core->vote_floor(), at(1, 2)) << "a new connection does not renew the wait";
 }
 
 TEST_F(GateWithObserver, a_server_that_has_caught_up_never_waits_for_it) {
   start_with(3);
-  gate->connected(NodeId{4}, true);
+  gate->connected(NodeId{4});
   (void)gate->tick(now, true);
   run(1);
   EXPECT_EQ(core->vote_floor(), raft::LogId{});

@@ -25,12 +25,12 @@ std::optional<VoterClocks::Majority> VoterClocks::majority(const raft::Configura
     const auto found = readings_.find(member.id);
     const Reading* reading = found == readings_.end() ? nullptr : &found->second;
     const bool is_vacant = !configuration.groups.empty() && raft::is_awaited(member);
-    if (member.role != raft::MemberRole::voter || is_vacant || (reading != nullptr && !reading->wall)) {
+    if (member.role != raft::MemberRole::voter || is_vacant) {
       continue;
     }
     ++voters;
     if (reading != nullptr && elapsed_us(reading->at, now) <= age_ms_max * 1000) {
-      times.push_back(raw(*reading->wall) + elapsed_us(reading->at, now) / 1000);
+      times.push_back(raw(reading->wall) + elapsed_us(reading->at, now) / 1000);
       heard.push_back(member.id);
     }
   }

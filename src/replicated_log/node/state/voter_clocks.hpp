@@ -22,13 +22,11 @@ class VoterClocks {
     // The latest time that a majority of the clocks has reached. A minority of fast clocks cannot make it too late.
     WallTime time{};
     bool is_agreed = false;  // A majority of the clocks is also within the tolerance of `time`.
-    bool is_alone = false;   // Only one voter has a clock that can be read.
+    bool is_alone = false;   // There is only one voter.
   };
 
   // The clock of `server` showed `wall` at the monotonic time `at`.
   void note(NodeId server, WallTime wall, MonoTime at) { readings_[server] = {.wall = wall, .at = at}; }
-  // Records that `server` runs a release that sends no clock readings. It is not counted as a voter until it sends one.
-  void note_unreadable(NodeId server) { readings_[server] = {}; }
   // Drops the readings of non-members, except that of `self`.
   void keep_members(const raft::Configuration& configuration, NodeId self);
 
@@ -38,7 +36,7 @@ class VoterClocks {
 
  private:
   struct Reading {
-    std::optional<WallTime> wall{};
+    WallTime wall{};
     MonoTime at{};
   };
 

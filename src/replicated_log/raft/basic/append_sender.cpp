@@ -191,8 +191,8 @@ void AppendSender::on_rejected(Progress& peer, const AppendReply& reply) {
 // Extension. The follower has committed entries that this leader lacks, so a majority of the disks must have
 // lost data. The leader sends the position of its own last entry, which the follower compares with its log. That shows
 // nothing if the leader's log is a prefix of the follower's, so the leader also sends the first index at which it has
-// no entry, with the term 0. The follower then stops with its data intact. A follower of 0.4.0 or earlier understands
-// only the first message. If a follower is still ahead after an election timeout, the connection is closed.
+// no entry, with the term 0. The follower then stops with its data intact. If a follower is
+// still ahead after an election timeout, the connection is closed.
 Result<void> AppendSender::on_follower_ahead(Progress& peer) {
   ensure(state_->role() == Role::leader, "only a leader takes acknowledgements");
   if (!peer.ahead_since) {

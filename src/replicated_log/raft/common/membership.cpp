@@ -56,26 +56,20 @@ void make_space(std::vector<RemovedMember>& earlier, const Member& member, std::
   }
 }
 
-// Returns the tombstones of `current`, and new ones for the data directories that `members` no longer has. A joint
-// configuration already has space for the tombstones of its leaving voters, because a leader that runs release 0.6.0
-// may complete the change, and that release never drops tombstones.
+// Returns the tombstones of `current`, and new ones for the data directories that `members` no longer has.
 std::vector<RemovedMember> removed_after(const Configuration& current, const std::vector<Member>& members) {
   std::vector<RemovedMember> removed = current.removed;
   std::vector<RemovedMember> added;
-  std::size_t reserved = 0;
   for (const Member& member : current.members) {
     const RemovedMember tombstone{
         .id = member.id, .incarnation_high = member.incarnation_high, .incarnation_low = member.incarnation_low};
-    const auto next =
-        std::ranges::find_if(members, [&tombstone](const Member& other) { return same_incarnation(other, tombstone); });
-    if (is_awaited(member) || (next != members.end() && next->role != MemberRole::leaving)) {
+    const auto is_same = [&tombstone](const Member& other) { return same_incarnation(other, tombstone); };
+    if (is_awaited(member) || std::ranges::any_of(members, is_same)) {
       continue;
     }
     ensure(std::ranges::find(removed, tombstone) == removed.end(), "a data directory gets only one tombstone (R-413)");
-    make_space(removed, member, ++reserved);
-    if (next == members.end()) {
-      added.push_back(tombstone);
-    }
+    added.push_back(tombstone);
+    make_space(removed, member, added.size());
   }
   removed.insert(removed.end(), added.begin(), added.end());
   std::ranges::sort(removed);

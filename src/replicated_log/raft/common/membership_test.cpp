@@ -106,18 +106,13 @@ TEST(Membership, a_removal_beyond_the_limit_replaces_an_earlier_tombstone) {  //
   EXPECT_TRUE(has_tombstone(now, 3)) << "a low id does not go first";
 }
 
-TEST(Membership, a_joint_configuration_has_space_for_the_tombstones_of_its_leaving_voters) {
+TEST(Membership, leaving_voters_get_tombstones_although_the_list_is_full) {
   Configuration before = with_all_tombstones(configuration_of(0b11111));
   before.members.push_back(member(6, MemberRole::learner));
   const Configuration joint = first_step(before, configuration_of(0b00111).members);
-  EXPECT_EQ(joint.removed.size(), tombstones_max - 2);
-  // A leader that runs release 0.6.0 reserves no space for the tombstones.
-  for (const Configuration& each :
-       {joint, with_all_tombstones({.members = joint.members, .outgoing = joint.outgoing})}) {
-    const Configuration after = after_joint(each);
-    EXPECT_EQ(after.removed.size(), tombstones_max);
-    EXPECT_TRUE(has_tombstone(after, 4) && has_tombstone(after, 5));
-  }
+  const Configuration after = after_joint(joint);
+  EXPECT_EQ(after.removed.size(), tombstones_max);
+  EXPECT_TRUE(has_tombstone(after, 4) && has_tombstone(after, 5));
 }
 
 TEST(Membership, an_address_that_cannot_be_stored_is_refused) {

@@ -136,8 +136,6 @@ struct LogReport {
   LogId ceiling{};        // The last entry that the sender may have acknowledged. Equals `last` if none is lost.
   LogId configuration{};  // The newest configuration entry that the sender has stored.
   bool is_inquiry = false;
-  // Ignored, and set only by release 0.3.0. Accepting a loss of entries now starts a successor cluster.
-  bool accepts_loss = false;
 
   friend bool operator==(const LogReport&, const LogReport&) = default;
 };
@@ -165,8 +163,8 @@ struct RepairChunk {
   friend bool operator==(const RepairChunk&, const RepairChunk&) = default;
 };
 
-// The leader's log is on its disk up to `index`. The receiver and the leader are a quorum. Earlier releases rely on
-// that, so in any other case the leader sends VoterFlushed.
+// The leader's log is on its disk up to `index`. The receiver and the leader are a quorum. In any other case
+// the leader sends VoterFlushed.
 struct LeaderFlushed {
   Term term{};
   Index index{};

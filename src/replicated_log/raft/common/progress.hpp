@@ -26,11 +26,8 @@ struct SnapshotTransfer {
   std::optional<std::uint64_t> reading;  // The host is reading the chunk at this offset.
   std::vector<std::uint64_t> in_flight;  // The end offsets of the chunks that are sent and not acknowledged.
   std::size_t window = 1;                // This many chunks may be in flight. It grows with each acknowledgement.
-  // Whether chunks were lost while several were in flight. If so, `window` stays at 1, because the follower may run an
-  // earlier release, which drops a chunk that arrives while another is being written.
-  bool has_lost = false;
-  MonoTime sent{};              // When the wait for the reply to the chunk at `offset` began.
-  std::int64_t timeout_us = 0;  // How long to wait for a reply. It adapts to the time that recent chunks took.
+  MonoTime sent{};                       // When the wait for the reply to the chunk at `offset` began.
+  std::int64_t timeout_us = 0;           // How long to wait for a reply. It adapts to the time that recent chunks took.
   MonoTime deadline{};
   unsigned silent_rounds = 0;  // How often in a row the deadline has passed without progress.
 
@@ -38,7 +35,6 @@ struct SnapshotTransfer {
   [[nodiscard]] std::uint64_t next_offset() const { return in_flight.empty() ? offset : in_flight.back(); }
   // Treats all chunks in flight as lost.
   void rewind() {
-    has_lost = has_lost || in_flight.size() > 1;
     window = 1;
     in_flight.clear();
   }

@@ -174,8 +174,7 @@ struct Incarnation {
 
 // What the host knows about its link to a peer.
 struct LinkTraits {
-  bool has_shortcuts = false;  // The peer's release knows TermQuery and VoterFlushed.
-  bool is_slow = false;        // Saving a round trip to the peer is worth additional messages.
+  bool is_slow = false;  // Saving a round trip to the peer is worth additional messages.
 };
 
 struct Config {
@@ -194,6 +193,8 @@ struct Config {
   // The election priority. The lower it is, the later the server campaigns. With 0, the server never campaigns.
   unsigned priority = priority_default;
   ConfigurationCodec codec{};
+  // Always on in a real server. The lab and the scenarios turn it off to show the dissertation's ReadIndex.
+  bool has_term_check = true;
 };
 
 }  // namespace quorate::raft

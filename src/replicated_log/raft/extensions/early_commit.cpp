@@ -33,8 +33,7 @@ void EarlyCommit::await_commit(NodeId peer) {
 bool EarlyCommit::may_announce_to(NodeId peer) const {
   ensure(state_->role() == Role::leader, "only a leader announces its flush");
   const VoterSet& voters = state_->electorate.incoming();
-  const LinkTraits link = state_->link_to(peer);
-  const bool saves_time = voters.are_quorum(state_->self(), peer) || (link.has_shortcuts && link.is_slow);
+  const bool saves_time = voters.are_quorum(state_->self(), peer) || state_->link_to(peer).is_slow;
   return saves_time && voters.contains(peer) && state_->is_settled_leader() && !state_->config.has_leases;
 }
 

@@ -169,7 +169,7 @@ Result<void> SnapshotSender::on_reply(NodeId from, const SnapshotReply& reply) {
   // The follower's offset counts even if it is lower, because the follower may have lost its staging file.
   if (reply.offset < transfer.offset) {
     transfer.rewind();
-  } else if (!transfer.has_lost) {
+  } else {
     transfer.window = std::min(transfer.window + 1, state_->limits().snapshot_parts_max);
   }
   transfer.offset = reply.offset;

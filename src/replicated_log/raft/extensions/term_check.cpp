@@ -14,15 +14,14 @@ bool TermCheck::could_vote() const {
 TermCheck::Tally TermCheck::ask(std::uint64_t attempt) {
   const NodeId leader = state_->leader();
   ensure(leader != NodeId{} && leader != state_->self(), "only a follower with a leader asks for a read index (R-705)");
-  const LinkTraits link = state_->link_to(leader);
-  if (!link.has_shortcuts) {
+  if (!state_->config.has_term_check) {
     outbox_->send(leader, ReadRequest{.term = state_->term(), .attempt = attempt});
     return {};
   }
   const VoterSet& voters = state_->electorate.incoming();
   Tally tally{.voters = voters.bit_of(state_->self()) | voters.bit_of(leader)};
   tally.has_quorum = voters.is_quorum(tally.voters);
-  if (could_vote() && !is_joint(state_->configuration()) && (tally.has_quorum || link.is_slow)) {
+  if (could_vote() && !is_joint(state_->configuration()) && (tally.has_quorum || state_->link_to(leader).is_slow)) {
     tally.configuration = state_->configurations.effective_id();
   }
   const TermQuery query{.term = state_->term(), .attempt = attempt, .configuration = tally.configuration};

@@ -30,7 +30,7 @@ class TermCheck {
 
   // ---- On the follower that has the read.
 
-  // Sends the queries, or a ReadRequest if the leader does not know them.
+  // Sends the queries, or a ReadRequest if Config::has_term_check is off.
   [[nodiscard]] Tally ask(std::uint64_t attempt);
   void count(Tally& tally, NodeId from, const TermAnswer& answer) const;
   // Returns the read's index once it is confirmed, and known to be committed.

@@ -247,7 +247,8 @@ bool Cluster::is_another_incarnation(const Packet& packet) const {
   const Message& message = packet.message;
   const bool is_answer = std::holds_alternative<VoteReply>(message) || std::holds_alternative<AppendReply>(message) ||
                          std::holds_alternative<HeartbeatReply>(message) ||
-                         std::holds_alternative<SnapshotReply>(message) || std::holds_alternative<ReadReply>(message);
+                         std::holds_alternative<SnapshotReply>(message) || std::holds_alternative<ReadReply>(message) ||
+                         std::holds_alternative<TermAnswer>(message);
   if (!is_answer) {
     return packet.meant_incarnation != 0 && packet.meant_incarnation != servers_.at(packet.to).incarnation;
   }

@@ -377,7 +377,7 @@ class Player {
   void quiet(const Words& /*words*/) { cluster_->trace_to(nullptr); }
   void loud(const Words& /*words*/) { cluster_->trace_to(&trace_); }
 
-  Config config_;
+  Config config_{.has_term_check = false};
   std::unique_ptr<Cluster> cluster_;
   std::vector<Packet> held_;
   std::vector<std::string> trace_;

@@ -51,6 +51,7 @@ class RaftCluster final : public Cluster {
     config_.has_check_quorum = setup.is_on("check-quorum");
     config_.has_stickiness = setup.is_on("stickiness");
     config_.has_leases = setup.is_on("leases");
+    config_.has_term_check = false;  // The course teaches the ReadIndex of the dissertation.
     // commit-old-terms sends one entry per message. Otherwise the new leader's no-op would usually arrive together with
     // the old entries, and hide the mistake.
     config_.limits.message_entries_max =

@@ -29,6 +29,7 @@ void StageProcess::turn() {
   }
   port_.receive(now, received_);
   outgoing_.clear();
+  stage_.set_incompatible(port_.incompatible_server());
   const Result<void> turned = stage_.turn(received_, now, outgoing_);
   port_.send(outgoing_);
   timer_.set(after_us(scheduler_.now(), port_.next_turn(now) <= now ? busy_us : idle_us));

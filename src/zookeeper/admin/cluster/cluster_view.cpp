@@ -20,13 +20,9 @@ namespace {
 
 using Reach = MemberAnswer::Reach;
 
-bool is_reachable(const MemberAnswer& answer) {
-  return answer.reach == Reach::up || answer.reach == Reach::older_release;
-}
-
 // What is wrong with a member, as the end of a sentence about it; empty if nothing is.
 std::string ailment_of(const MemberAnswer& answer) {
-  if (!is_reachable(answer)) {
+  if (answer.reach != Reach::up) {
     return answer.reach == Reach::down ? "is down or cut off" : "is not answering";
   }
   const std::optional<MemberReport>& report = answer.report.member;
@@ -116,7 +112,7 @@ void write_member_report(JsonWriter& json, const MemberReport& report) {
 }
 
 void write_member(JsonWriter& json, const Survey& survey, const MemberAnswer& answer, NodeId leader) {
-  constexpr auto statuses = std::to_array<std::string_view>({"up", "down", "not_answering", "older_release"});
+  constexpr auto statuses = std::to_array<std::string_view>({"up", "down", "not_answering"});
   const std::optional<MemberReport>& report = answer.report.member;
   json.begin_object();
   server_field(json, "id", answer.server);
@@ -128,10 +124,7 @@ void write_member(JsonWriter& json, const Survey& survey, const MemberAnswer& an
                                                : "");
   json.field("voter", answer.is_voter);
   json.field("status", statuses.at(std::to_underlying(answer.reach)));
-  std::string_view role = answer.server == leader ? "leader" : "";
-  if (role.empty() && answer.reach == Reach::older_release && leader != NodeId{}) {
-    role = answer.is_voter ? "follower" : "observer";
-  }
+  const std::string_view role = answer.server == leader ? "leader" : "";
   json.text_or_null("role", report ? std::string_view(report->role) : role);
   const std::string ailment = ailment_of(answer);
   json.text_or_null("problem", ailment.empty() ? "" : fmt::format("Server {} {}.", raw(answer.server), ailment));
@@ -182,7 +175,7 @@ ClusterHealth assess_cluster(const Survey& survey) {
   std::vector<NodeId> running;
   std::string ailments;
   for (const MemberAnswer& answer : survey.members) {
-    if (answer.is_voter && is_reachable(answer)) {
+    if (answer.is_voter && answer.reach == Reach::up) {
       running.push_back(answer.server);
     }
     health.term = std::max(health.term, answer.report.member ? answer.report.member->term : Term{});

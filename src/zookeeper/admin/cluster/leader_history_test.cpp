@@ -137,12 +137,10 @@ TEST(cluster_health, follows_the_reachable_voters_and_their_leader) {
     return assess_cluster({.self = NodeId{1}, .members = std::move(members)}).state;
   };
   const MemberAnswer down{.server = NodeId{3}, .reach = MemberAnswer::Reach::down};
-  const MemberAnswer older{.server = NodeId{3}, .reach = MemberAnswer::Reach::older_release};
   const MemberAnswer hung{.server = NodeId{2}, .reach = MemberAnswer::Reach::not_answering};
   MemberAnswer observer = member_seeing(4, 1);
   observer.is_voter = false;
   EXPECT_EQ(state_of({member_seeing(1, 1), member_seeing(2, 1), member_seeing(3, 1)}), "healthy");
-  EXPECT_EQ(state_of({member_seeing(1, 3), member_seeing(2, 3), older}), "healthy");
   EXPECT_EQ(state_of({member_seeing(1, 1), member_seeing(2, 1), down}), "degraded");
   EXPECT_EQ(state_of({member_seeing(1, 2), member_seeing(2, 0), down}), "electing") << "server 2 has stepped down";
   EXPECT_EQ(state_of({member_seeing(1, 1), hung, down, observer}), "no_quorum");

@@ -128,8 +128,7 @@ std::string describe_common(const Survey& survey, const Interval& outage, std::s
     const Outage* own = answer.is_voter ? outage_during(answer, answer.server, outage) : nullptr;
     if (own != nullptr && own->cause != OutageCause::no_leader && own->cause != OutageCause::unconfirmed) {
       append_item(causes, fmt::format("server {} {}", raw(answer.server), outage_words(own->cause)));
-    } else if (answer.is_voter && own == nullptr && answer.reach != MemberAnswer::Reach::older_release &&
-               answer.reach != MemberAnswer::Reach::up) {
+    } else if (answer.is_voter && own == nullptr && answer.reach != MemberAnswer::Reach::up) {
       append_item(causes, fmt::format("server {} {}", raw(answer.server), absence));
     }
   }

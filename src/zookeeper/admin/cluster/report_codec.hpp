@@ -12,9 +12,9 @@ namespace quorate::admin {
 
 [[nodiscard]] std::string encode_status(const StatusMessage& message);
 
-// Fields that an older release does not send keep their defaults, and those of a newer one are skipped. Enums may hold
-// values that this release does not know. Fails with ErrorCode::corrupt if the payload is malformed or has more than
-// 4,096 list elements in total.
+// Fields that an earlier release has not written keep their defaults, and those of a later one are skipped. Enums may
+// hold values that this release does not know. Fails with ErrorCode::corrupt if the payload is malformed or has more
+// than 4,096 list elements in total.
 Result<StatusMessage> decode_status(ByteView payload);
 
 }  // namespace quorate::admin

@@ -134,7 +134,7 @@ struct MemberReport {
   std::vector<LoadPoint> load = {};
   std::uint64_t console_port = 0;  // 0 if the member serves no console.
   bool is_https = false;
-  std::optional<HistoryReport> history = {};   // Missing if its release is older than 0.3.0.
+  std::optional<HistoryReport> history = {};
   std::vector<LeaderChange> interrupted = {};  // The vacancies during which earlier runs of the member ended.
   std::optional<SlowDisk> slow_disk = {};
 
@@ -285,7 +285,7 @@ struct TrafficReport {
   std::uint64_t samples = 0;
   std::vector<PathTraffic> paths = {};  // All lists have the busiest first.
   std::vector<SessionTraffic> sessions = {};
-  // False from an older release, which lacks the following lists and counts only requests and their bytes.
+  // It is true in every answer about traffic, because 0.7.0 otherwise counts the groups a second time.
   bool has_groups = false;
   std::vector<OperationTraffic> operations = {};
   std::vector<GroupTraffic> addresses = {};
@@ -322,8 +322,8 @@ struct MachineReport {
   std::uint64_t memory_bytes = 0;       // The total memory, or 0 if unknown.
   UploadReport upload = {};
   bool lacks_creation_times = false;  // The file system of dataDir reports none.
-  // When the last backup from this member was complete, or 0 if there was none. Releases before 0.7.0 send neither this
-  // field nor the next.
+  // When the last backup from this member was complete, or 0 if there was none. This field and the next are
+  // always sent, but encoded as optional.
   std::optional<std::uint64_t> backup_ms = {};
   std::optional<std::uint64_t> resident_bytes = {};
 
@@ -513,7 +513,7 @@ struct Report {
   std::vector<EndReport> ends = {};
   TrafficReport traffic = {};
   std::string transfer_refusal = {};
-  std::uint64_t time_ms = 0;         // 0 from an older release, which also lacks the following fields.
+  std::uint64_t time_ms = 0;         // 0 if the member has not answered.
   std::vector<Outage> outages = {};  // Sent if the inquiry asks for details or ended sessions.
   std::optional<Checkup> checkup = {};
   std::vector<HoldReport> holds = {};  // Sent if the inquiry asks for traffic, details or a checkup.
@@ -546,7 +546,6 @@ struct MemberAnswer {
     up,
     down,           // There is no connection to it.
     not_answering,  // It is connected, and sent no report in time.
-    older_release,  // It is connected, but its release does not support inquiries.
   };
   NodeId server{};
   bool is_voter = true;

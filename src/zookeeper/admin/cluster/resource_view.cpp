@@ -28,13 +28,9 @@ void write_member_resources(JsonWriter& json, const MemberAnswer& answer) {
   if (machine.memory_bytes != 0 && machine.memory_bytes != UINT64_MAX) {
     json.field("memory_free_bytes", machine.memory_free_bytes).field("memory_size_bytes", machine.memory_bytes);
   }
-  if (machine.resident_bytes) {
-    json.field("resident_bytes", *machine.resident_bytes);
-  }
+  json.field("resident_bytes", machine.resident_bytes.value_or(0));
   json.field("tree_bytes", checkup->tree_bytes).field("tree_limit_bytes", checkup->tree_bytes_max);
-  if (machine.backup_ms) {
-    json.field("backup_age_ms", backup_age_ms(answer));
-  }
+  json.field("backup_age_ms", backup_age_ms(answer));
   json.end();
 }
 

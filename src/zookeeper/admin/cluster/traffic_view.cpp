@@ -21,12 +21,6 @@ std::string_view first_components(std::string_view path, std::uint64_t depth) {
   return path.substr(0, end);
 }
 
-// Strips the port, so that "10.0.0.1:4000" becomes "10.0.0.1" and "[::1]:4000" becomes "::1".
-std::string_view ip_in(std::string_view address) {
-  const std::string_view host = address.substr(0, address.rfind(':'));
-  return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
-}
-
 // Copies the name only if it is new.
 auto& sum_named(auto& sums, std::string_view name) {
   const auto found = sums.find(name);
@@ -221,15 +215,6 @@ void TrafficSum::add(const TrafficReport& report) {
   add_groups(identities_, report.identities);
 }
 
-void TrafficSum::add_groups_of_sessions(const Report& report) {
-  for (const SessionTraffic& row : report.traffic.sessions) {
-    const auto client = std::ranges::find(report.clients, row.session, &ClientReport::session);
-    if (client != report.clients.end()) {
-      add_to_groups({.ip = ip_in(client->address), .identities = client->identities}, row.counts);
-    }
-  }
-}
-
 TrafficReport TrafficSum::busiest(std::size_t rows, TrafficOrder order) const {
   return {.total = total_,
           .samples = samples_,
@@ -246,15 +231,9 @@ JsonWriter traffic_json(const Survey& survey, std::int64_t window_ms, std::size_
   JsonWriter json;
   survey_fields(json, survey);
   TrafficSum sum;
-  json.key("requests_only").begin_array();
   for (const MemberAnswer& answer : survey.members) {
     sum.add(answer.report.traffic);
-    if (answer.reach == MemberAnswer::Reach::up && !answer.report.traffic.has_groups) {
-      sum.add_groups_of_sessions(answer.report);
-      json.value(std::to_string(raw(answer.server)));
-    }
   }
-  json.end();
   const TrafficReport traffic = sum.busiest(limit, order);
   json.field("window_ms", window_ms);
   json.field("samples", traffic.samples);

@@ -31,8 +31,6 @@ class TrafficSum {
   // Counts the sample under the first `depth` components of its path, or under the whole path if `depth` is 0.
   void add(const TrafficKeys& keys, std::uint64_t depth, const RequestCounts& counts);
   void add(const TrafficReport& report);
-  // Derives the sums by address and identity from the report's sessions. Use it for a report that has no groups.
-  void add_groups_of_sessions(const Report& report);
 
   [[nodiscard]] TrafficReport busiest(std::size_t rows, TrafficOrder order) const;
 

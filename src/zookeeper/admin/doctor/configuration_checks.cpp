@@ -118,8 +118,8 @@ std::string differences_text(const ServersByValue& groups, std::vector<NodeId>& 
 void check_versions(const Survey& survey, Diagnoses& findings) {
   ServersByValue versions;
   for (const MemberAnswer& answer : survey.members) {
-    if (answer.report.member || answer.reach == MemberAnswer::Reach::older_release) {
-      versions[answer.report.member ? answer.report.member->version : "an older release"].push_back(answer.server);
+    if (answer.report.member) {
+      versions[answer.report.member->version].push_back(answer.server);
     }
   }
   if (versions.size() > 1) {

@@ -141,7 +141,7 @@ inline constexpr auto finding_kinds = std::to_array<FindingKind>({
      "This is a note: a cap has delayed a client in the last 10 s. See docs/fair-shares.md#cap-a-client-or-a-subtree.",
      ""},
     {"not_examined",
-     "This is a note that the examination was incomplete: a member's release is too old or it answered late, no client "
+     "This is a note that the examination was incomplete: a member answered late, no client "
      "port can be reached, an ACL hides znodes, or there are more than 10,000,000 znodes.",
      ""},
 });

@@ -37,8 +37,7 @@ void check_members(const Survey& survey, Diagnoses& findings) {
   std::vector<NodeId> sound;
   for (const MemberAnswer& answer : survey.members) {
     const std::optional<MemberReport>& report = answer.report.member;
-    const bool is_sound =
-        report ? report->is_serving && report->degradation.empty() : answer.reach == MemberAnswer::Reach::older_release;
+    const bool is_sound = report && report->is_serving && report->degradation.empty();
     (is_sound ? sound : ailing).push_back(answer.server);
     if (is_sound && (!answer.report.checkup || !answer.report.checkup->machine)) {
       unexamined.push_back(answer.server);
@@ -58,9 +57,9 @@ void check_members(const Survey& survey, Diagnoses& findings) {
   if (!unexamined.empty()) {
     findings.push_back(
         {note, "not_examined", unexamined,
-         fmt::format("The disks and the memory of {} were not examined, because of an older release or a late answer.",
+         fmt::format("The disks and the memory of {} were not examined, because the answer came too late.",
                      servers_text(unexamined)),
-         "Finish the upgrade, or run quorate doctor again."});
+         "Run quorate doctor again."});
   }
 }
 

@@ -61,7 +61,7 @@ TEST(doctor, missing_creation_times_are_a_warning_only_in_a_cluster) {
 TEST(doctor, two_days_without_a_backup_are_a_warning_if_every_member_says_so) {
   constexpr std::uint64_t day_ms = 86'400'000;
   constexpr std::uint64_t now_ms = 100 * day_ms;
-  const auto summaries = [](std::uint64_t uptime_ms, const std::vector<std::optional<std::uint64_t>>& backups_ms) {
+  const auto summaries = [](std::uint64_t uptime_ms, const std::vector<std::uint64_t>& backups_ms) {
     Survey survey = sound_survey(backups_ms.size());
     for (std::size_t at = 0; at < backups_ms.size(); ++at) {
       MemberAnswer& answer = survey.members[at];
@@ -76,9 +76,6 @@ TEST(doctor, two_days_without_a_backup_are_a_warning_if_every_member_says_so) {
   EXPECT_THAT(summaries(3 * day_ms, {0U, 0U, 0U}), ElementsAre("old_backup ."));
   EXPECT_THAT(summaries(9 * day_ms, {0U, now_ms - day_ms, now_ms - (8 * day_ms)}), IsEmpty());
   EXPECT_THAT(summaries(1000, {0U, now_ms - (3 * day_ms), 0U}), ElementsAre("old_backup ."));
-  // A member of an older release does not report its backups.
-  EXPECT_THAT(summaries(1000, {std::nullopt, now_ms - (3 * day_ms), 0U}), ElementsAre("old_backup ."));
-  EXPECT_THAT(summaries(9 * day_ms, {std::nullopt, std::nullopt, std::nullopt}), IsEmpty());
 }
 
 TEST(doctor, the_severity_follows_what_is_left_of_the_quorum) {

@@ -217,8 +217,7 @@ void check_backups(const Survey& survey, Diagnoses& findings) {
   std::uint64_t uptime_ms = 0;
   std::vector<NodeId> silent;
   for (const MemberAnswer& answer : survey.members) {
-    const MachineReport* machine = machine_of(answer);
-    if (machine == nullptr || !machine->backup_ms) {
+    if (machine_of(answer) == nullptr) {
       silent.push_back(answer.server);
     } else if (const std::optional<std::uint64_t> own_ms = backup_age_ms(answer)) {
       age_ms = std::min(age_ms.value_or(UINT64_MAX), *own_ms);

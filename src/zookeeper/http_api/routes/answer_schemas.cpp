@@ -336,7 +336,7 @@ Member
   address             string?
   console_url         string?
   voter               boolean
-  status              up|down|not_answering|older_release older_release is 0.1.0.
+  status              up|down|not_answering
   role                leader|follower|candidate|observer|learner|standalone?
   problem             string?        A sentence.
   link_error          string?        Why there is no connection.
@@ -389,10 +389,10 @@ Resources
   disks               Disk[]
   memory_free_bytes?  integer        What the process can still take. It is absent if the system does not tell.
   memory_size_bytes?  integer        The host's memory, or the container's limit.
-  resident_bytes?     integer        The process's resident memory.
+  resident_bytes      integer        The process's resident memory.
   tree_bytes          integer        What counts against treeMemoryLimitInMb.
   tree_limit_bytes    integer        0 means no limit.
-  backup_age_ms?      integer?       Null if no backup came from this member.
+  backup_age_ms       integer?       Null if no backup came from this member.
 Findings +Surveyed
   rows                ServerReport[]    One for each listed server.
   step                Step
@@ -524,7 +524,6 @@ Traffic +Surveyed
   operations          OperationTraffic[]
   addresses           AddressTraffic[]
   identities          IdentityTraffic[]? Null if the login may not see them.
-  requests_only       decimal[]      Members whose release counts only requests, and only 100 sessions for groups.
   caps                Cap[]?         Null if the login may not read /zookeeper/config.
   held Hold[] Delayed in the last 10 s. A member lists at most 16 a cap and 50 in all.
 Contender

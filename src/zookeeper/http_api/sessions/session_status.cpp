@@ -138,7 +138,7 @@ struct SessionStatusSearch {
   MonoTime asked_at{};
   // Empty if no renewal was asked for, because the session was not in this server's tree at the start.
   std::optional<replica::SessionRenewals::Round> round{};
-  // The leader's answer normally arrives before the first barrier passes. A leader of 0.6.0 sends none.
+  // The leader's answer normally arrives before the first barrier passes. It is lost if the leader changes.
   int barriers_left = 3;
 };
 

@@ -225,9 +225,6 @@ std::string Coordinator::sealer_trouble(const Ensemble& ensemble, std::uint64_t 
                                     attempt);
   }
   const SealerReport& report = found->second.report;
-  if (report.is_outdated) {
-    return "its sealer is of release 0.2.0, which cannot prove that ZooKeeper has stopped; run this release's there";
-  }
   if (report.stage != SealerReport::Stage::ready) {
     return report.trouble.empty() ? fmt::format("it is still sealed for attempt {}", report.attempt) : report.trouble;
   }

@@ -18,8 +18,8 @@ Enum read_enum(formats::Unpacker& unpacker, Enum last) {
   return static_cast<Enum>(unpacker.read_varint_up_to(std::to_underlying(last)));
 }
 
-// The fields that version 2 has added.
-void write_report_additions(formats::Packer& packer, const SealerReport& report) {
+// These two pass the fields of a report from `aftermath` on.
+void write_server_state(formats::Packer& packer, const SealerReport& report) {
   packer.write_byte(std::to_underlying(report.aftermath));
   packer.write_fixed32(report.position.epoch);
   packer.write_zigzag(report.position.zxid);
@@ -38,7 +38,7 @@ void write_report_additions(formats::Packer& packer, const SealerReport& report)
   }
 }
 
-void read_report_additions(formats::Unpacker& unpacker, SealerReport& report) {
+void read_server_state(formats::Unpacker& unpacker, SealerReport& report) {
   constexpr std::uint64_t ahead_max = UINT32_MAX;
   report.aftermath = read_enum(unpacker, SealerReport::Aftermath::down);
   report.position = {.epoch = unpacker.read_fixed32(),
@@ -80,7 +80,7 @@ std::string encode_report(const SealerReport& report) {
   packer.write_varint(report.tail_offset);
   packer.write_varint(report.tail_bytes);
   packer.write_sized(report.remains.tail);
-  write_report_additions(packer, report);
+  write_server_state(packer, report);
   return bytes;
 }
 
@@ -102,12 +102,8 @@ std::optional<SealerReport> decode_report(ByteView bytes) {
   report.tail_offset = unpacker.read_varint();
   report.tail_bytes = unpacker.read_varint_up_to(tail_bytes_max);
   report.remains.tail = unpacker.read_raw(unpacker.read_varint_up_to(tail_piece_bytes_max));
-  report.is_outdated = version == 1;
-  if (version == report_version) {
-    read_report_additions(unpacker, report);
-  }
-  const bool is_known = report.is_outdated || version == report_version;
-  return is_known && unpacker.finished() ? std::optional(std::move(report)) : std::nullopt;
+  read_server_state(unpacker, report);
+  return version == report_version && unpacker.finished() ? std::optional(std::move(report)) : std::nullopt;
 }
 
 std::string encode_order(const SealerOrder& order) {

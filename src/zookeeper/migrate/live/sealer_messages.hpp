@@ -82,7 +82,6 @@ struct SealerReport {
   std::uint64_t tail_offset = 0;
   std::uint64_t tail_bytes = 0;
 
-  bool is_outdated = false;  // The sealer runs release 0.2.0, which does not send the fields below.
   Aftermath aftermath = Aftermath::seal;
   LogPosition position = {};                  // The end of the server's log, in the stages `ready` and `sealed`.
   std::string server_lines = {};              // The `server.N` lines of this ZooKeeper server's configuration.

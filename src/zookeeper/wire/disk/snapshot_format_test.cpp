@@ -89,65 +89,6 @@ std::string with_sum(std::string bytes) {
   return bytes;
 }
 
-// The first landing's headers listed the members themselves, and are read for ever.
-TEST(snapshot_header, version_1_is_read) {
-  const std::string bytes = with_sum(testing::unhex("51554f52534e5000"
-                                                    "01000000"
-                                                    "00000000"
-                                                    "0000000000000000") +
-                                     testing::unhex("0100000000000000"
-                                                    "0200000000000000"
-                                                    "03"
-                                                    "9003"
-                                                    "09"
-                                                    "01"  //
-                                                    "02"
-                                                    "01"
-                                                    "0700000000000000"
-                                                    "0800000000000000"
-                                                    "01"  //
-                                                    "02"
-                                                    "0900000000000000"
-                                                    "0a00000000000000"
-                                                    "00"  //
-                                                    "00"  //
-                                                    "01"
-                                                    "01"
-                                                    "0700000000000000"
-                                                    "0b"
-                                                    "b009"));
-  const auto back = formats::decode_snapshot_header(bytes);
-  ASSERT_TRUE(back) << back.error().message;
-  EXPECT_EQ(back->second, bytes.size());
-  EXPECT_EQ(back->first.version, 1U);
-  EXPECT_EQ(back->first.configuration, example_header().configuration);
-  EXPECT_EQ(back->first.configuration_entry, raft::LogId{});
-  EXPECT_EQ(back->first.point, example_header().point);
-  EXPECT_EQ(back->first.streams[0].number, 1200U);
-  EXPECT_EQ(formats::decode_snapshot_header(with_sum(bytes + std::string("\x01\0", 2))).error().code,
-            ErrorCode::corrupt)
-      << "it has no extensions";
-}
-
-// The next snapshot writes what this one held, and an encoder that refuses it would end the server then.
-TEST(snapshot_header, version_1_without_a_member_is_damaged) {
-  const std::string bytes =
-      with_sum(testing::unhex("51554f52534e5000"
-                              "01000000"
-                              "00000000"
-                              "0000000000000000"
-                              "0100000000000000"
-                              "0200000000000000"
-                              "03"
-                              "9003"
-                              "09"
-                              "01"
-                              "00"
-                              "00"
-                              "00"));
-  EXPECT_EQ(formats::decode_snapshot_header(bytes).error().code, ErrorCode::corrupt);
-}
-
 TEST(snapshot_header, comes_back) {
   const std::string bytes = encoded(example_header());
   const auto back = formats::decode_snapshot_header(bytes + "a block");

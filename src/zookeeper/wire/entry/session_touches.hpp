@@ -19,7 +19,7 @@ namespace quorate::wire {
 Result<std::vector<SessionId>> decode_session_touches(ByteView bytes);
 
 // A follower's request to renew sessions, or the leader's answer with those that it has renewed (W-204). It travels as
-// a list of touches, whose first ids name no session, so that an older leader takes it for an ordinary report.
+// a list of touches, whose first ids name no session.
 struct SessionRenewal {
   NodeId asker{};
   Term term{};

@@ -18,8 +18,6 @@ namespace quorate::server {
 
 namespace {
 
-constexpr std::uint64_t clock_inquiry = 0;  // No survey has this number.
-
 admin::MemberAnswer unasked_member(const raft::Configuration& configuration, const raft::Member& member) {
   admin::MemberAnswer answer{.server = member.id, .is_voter = raft::is_voter(configuration, member.id)};
   if (const auto line = formats::parse_server_line(fmt::format("server.{}", raw(member.id)), member.address)) {
@@ -85,8 +83,6 @@ void ClusterMonitor::survey(const admin::Inquiry& inquiry, Receiver receiver) {
     if (!peers_ || !peers_->port().is_connected(member.server)) {
       member.reach = down;
       member.trouble = peers_ ? peers_->port().trouble_with(member.server) : "";
-    } else if (peers_->port().version_of(member.server) < formats::status_frame_version) {
-      member.reach = older_release;
     } else if (peers_->send_status(member.server, payload)) {
       pending.missing.insert(member.server);
     }
@@ -127,9 +123,7 @@ void ClusterMonitor::take_message(NodeId from, ByteView payload, MonoTime now) {
   if (message.flush_us) {
     disks_.note_peer(from, *message.flush_us);
   }
-  if (message.report && message.number == clock_inquiry) {
-    take_old_clock(from, message.report->time_ms);
-  } else if (message.report) {
+  if (message.report) {
     take_report(message.number, from, std::move(*message.report));
   }
   if (message.inquiry && reports_for_peers_ < pending_max) {
@@ -271,36 +265,6 @@ void ClusterMonitor::compare_disks(MonoTime now) {
   }
 }
 
-// A voter of an older release sends no clock readings, but since 0.2.0 its status reports contain its time.
-void ClusterMonitor::ask_old_clocks(MonoTime now) {
-  if (now < ask_clocks_again_) {
-    return;
-  }
-  ask_clocks_again_ = after_ms(now, node::ClockKeeper::reading_interval_ms / 2);
-  const raft::Configuration& configuration = replica_.core().configuration();
-  for (const raft::Member& member : configuration.members) {
-    const std::uint16_t version = member.id == config_.node ? std::uint16_t{0} : peers_->port().version_of(member.id);
-    if (version == 0 || version >= formats::clock_reading_version || !raft::is_voter(configuration, member.id)) {
-      continue;
-    }
-    if (version < formats::status_frame_version) {
-      take_old_clock(member.id, 0);
-    } else {
-      (void)peers_->send_status(member.id,
-                                admin::encode_status({.number = clock_inquiry, .inquiry = admin::Inquiry{}}));
-    }
-  }
-}
-
-// `time_ms` is 0 if the server's release cannot tell its time.
-void ClusterMonitor::take_old_clock(NodeId from, std::uint64_t time_ms) {
-  if (time_ms == 0) {
-    replica_.node().clock().note_unreadable(from);
-  } else {
-    replica_.node().clock().receive(from, {.wall = WallTime{static_cast<std::int64_t>(time_ms)}});
-  }
-}
-
 void ClusterMonitor::turn(MonoTime now) {
   outages_.turn(peers_, now);
   if (peers_) {
@@ -313,7 +277,6 @@ void ClusterMonitor::turn(MonoTime now) {
     }
     compare_disks(now);
     announce_priority(now);
-    ask_old_clocks(now);
   }
   watch_leader(now);
   reporter_.keep_time(now);

@@ -70,8 +70,6 @@ class ClusterMonitor {
   [[nodiscard]] bool is_ready_to_lead() const;
   void announce_priority(MonoTime now);
   void compare_disks(MonoTime now);
-  void ask_old_clocks(MonoTime now);
-  void take_old_clock(NodeId from, std::uint64_t time_ms);
   void abdicate(admin::LeaderCause cause, NodeId successor);
 
   const Config& config_;
@@ -94,7 +92,6 @@ class ClusterMonitor {
   Term announced_term_{};       // The last term whose leader was told this server's priority.
   MonoTime announce_again_{};   // When to repeat that announcement.
   bool was_ready_to_lead_ = false;
-  MonoTime ask_clocks_again_{};
   MonoTime compare_disks_again_{};
 };
 

@@ -271,9 +271,6 @@ void end_session(http_api::Host& host, LoopView& loop, const ApiCall& call) {
 // Returns why the leader has not begun the transfer, or "" if it has.
 std::string transfer_refusal(const admin::Survey& survey, NodeId leader) {
   const auto answer = std::ranges::find(survey.members, leader, &admin::MemberAnswer::server);
-  if (answer != survey.members.end() && answer->reach == admin::MemberAnswer::Reach::older_release) {
-    return "The leader runs an older release that the console cannot ask. Use quorate members transfer.";
-  }
   if (answer == survey.members.end() || answer->report.transfer_refusal.empty()) {
     return {};
   }

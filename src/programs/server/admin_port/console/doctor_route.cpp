@@ -123,8 +123,8 @@ void reply_while_starting(AdminRouter& router, const ApiCall& call) {
   }
 }
 
-// Gives the other servers a moment to send their reports. A member of an older release has none, but may be known to
-// serve.
+// Gives the other servers a moment to send their reports. A member whose report is late may still be
+// known to serve.
 void await_reports(AdminRouter& router, const ApiCall& call, const admin::Survey& survey,
                    const admin::Diagnoses& findings, int looks_left = 10) {
   constexpr std::int64_t look_interval_ms = 50;
@@ -138,8 +138,7 @@ void await_reports(AdminRouter& router, const ApiCall& call, const admin::Survey
   const auto own = std::ranges::find(reports, survey.self, &formats::ServerReport::server);
   for (const admin::MemberAnswer& member : survey.members) {
     const auto report = std::ranges::find(reports, member.server, &formats::ServerReport::server);
-    const bool is_serving = member.report.member ? member.report.member->is_serving
-                                                 : member.reach == admin::MemberAnswer::Reach::older_release;
+    const bool is_serving = member.report.member && member.report.member->is_serving;
     if (report != reports.end() && own != reports.end() && !report->is_running() && is_serving &&
         own->state == formats::ServerReport::State::serving) {
       report->state = own->state;
