@@ -303,6 +303,16 @@ TEST(config, only_the_exact_word_switches_acls_or_syncs_off) {
   EXPECT_FALSE(read_more("forceSync=no").config.force_sync);
 }
 
+TEST(config, a_pin_below_the_base_level_counts_as_that_level) {
+  const ConfigReading low = read_more("maxFeatureLevel=12");
+  EXPECT_TRUE(low.is_usable());
+  EXPECT_EQ(low.config.pinned_level, 13U);
+  EXPECT_TRUE(join(complaints(low)).contains("zoo.cfg:3: warning: maxFeatureLevel=12 counts as 13"));
+  EXPECT_EQ(read_more("maxFeatureLevel=14").config.pinned_level, 14U);
+  EXPECT_EQ(complaints(read_more("maxFeatureLevel=13")), complaints(read_more("")));
+  EXPECT_EQ(read_more("").config.pinned_level, 0U);
+}
+
 // Operations 1.3, 1.4: ZooKeeper starts with these, so a zoo.cfg that holds them must not stop us.
 TEST(config, values_with_which_zookeeper_starts_are_replaced_by_the_nearest_with_a_warning) {
   struct Case {
