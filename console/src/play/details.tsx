@@ -6,7 +6,7 @@ import { Logs } from "./logs";
 import { Membership } from "./membership";
 import { shownValue } from "./names";
 import { hasRoles, Roles } from "./roles";
-import type { LegendEntry } from "./run";
+import type { LegendEntry } from "./labels";
 import { Sequence } from "./sequence";
 import { countWhile, type StoryLine, type Trace } from "./trace";
 import { termWord, viewOf } from "./views";

@@ -1,10 +1,16 @@
 // What a message is called on the stage and in the sequence diagram. Its tooltip has all of its fields.
 
 import { shownValue } from "./names";
-import type { LegendEntry } from "./run";
 import { type Line, shortened, text } from "./words";
 
 const VALUE_LENGTH_MAX = 12;
+
+/** `label` is the paper's name for this type of message. It is empty if pictures show the type. */
+export interface LegendEntry {
+  type: string;
+  label: string;
+  summary: string;
+}
 
 /** The fields that follow a message's type, where it has them. */
 const TELLING = new Map([

@@ -1,6 +1,7 @@
 // A run as the server replays it (src/programs/cli/play/run_request.hpp), as a link, and the calls that compute it.
 
 import { ask } from "./backend";
+import type { LegendEntry } from "./labels";
 import { LINES_MAX, linesOf, Trace } from "./trace";
 
 export const RUN_US_MAX = 600_000_000;
@@ -51,12 +52,6 @@ export interface Shrunk {
 }
 export interface Named {
   name: string;
-  summary: string;
-}
-/** `label` is the paper's name for this type of message. It is empty if pictures show the type. */
-export interface LegendEntry {
-  type: string;
-  label: string;
   summary: string;
 }
 export interface Protocol extends Named {

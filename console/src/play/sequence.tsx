@@ -1,9 +1,8 @@
 // The latest messages as a sequence diagram, without the routine heartbeats.
 
 import type { JSX } from "preact";
-import { withPaperName } from "./labels";
+import { type LegendEntry, withPaperName } from "./labels";
 import { isRoutine } from "./pacing";
-import type { LegendEntry } from "./run";
 import { useSize } from "./size";
 import { messageTone } from "./stage";
 import { countWhile, type Trace } from "./trace";

@@ -109,11 +109,12 @@ zk::Result<zk::Stat> save_edit(zk::Client& client, const znodes::Arguments& argu
     return zk::error(zk::Code::bad_arguments, "the data is no longer valid JSON; --force saves it all the same");
   }
   // Try the sync twice. The first attempt fails if the session expired while the editor was open.
-  zk::Result<void> synced = client.sync();
-  if (!synced) {
-    synced = client.sync();
+  if (!client.sync()) {
+    if (const auto synced = client.sync(); !synced) {
+      return std::unexpected(synced.error());
+    }
   }
-  const zk::Result<zk::Stat> now = synced ? znodes::stat_of(client, arguments.path) : std::unexpected(synced.error());
+  const zk::Result<zk::Stat> now = znodes::stat_of(client, arguments.path);
   if (now && (now->czxid != before.stat.czxid || now->version != before.stat.version)) {
     return zk::error(zk::Code::bad_version,
                      fmt::format("{} was {} while you edited it", arguments.path,

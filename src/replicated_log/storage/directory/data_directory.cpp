@@ -31,9 +31,8 @@ Result<DataDirectory> DataDirectory::open(const formats::ContentFormat& format, 
   if (!exists) {
     return std::unexpected(exists.error());
   }
-  const Result<void> ready =
-      *exists ? directory.check_owner(of_any_node ? NodeId{} : fresh.node) : directory.create(fresh);
-  if (!ready) {
+  const NodeId owner = of_any_node ? NodeId{} : fresh.node;
+  if (const Result<void> ready = *exists ? directory.check_owner(owner) : directory.create(fresh); !ready) {
     return std::unexpected(ready.error());
   }
   return directory;
