@@ -81,15 +81,10 @@ def check_unfit_sealers(move):  # M-311
     start_sealer(move, 1, "--forward", config=config_with(move, 1, f"clientPort={move.quorate.members[1].port}"))
     await_trouble(move, "takes port")
     move.sealers[1].kill()
-    # A sealer of 0.2.0 says that it is ready.
+    # A report of version 1 says that its sealer is ready, but cannot prove that ZooKeeper has stopped.
     report = b"\1\1" + bytes(8) + b"\2\1\2\0\1\0\0\1" + bytes(12)
-
-    def is_refused():
-        order = web.get(move.quorate.members[1].admin_port, "/commands/migration_sealer", web.SUPER, "POST", report)
-        same(order.status, 200, "the answer to a sealer of 0.2.0")
-        return "release 0.2.0" in str(move.status()["checks"])
-
-    waiting.until(is_refused, 60, "the older sealer is refused")
+    order = web.get(move.quorate.members[1].admin_port, "/commands/migration_sealer", web.SUPER, "POST", report)
+    same(order.status, 400, "the answer to a report of another version")
     check_untouched(move)
 
 
