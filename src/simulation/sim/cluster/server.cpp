@@ -427,6 +427,7 @@ void Server::after_output(node::Output& output) {
   if (!output.divergence) {
     note_writes(output);
     process_->checker->after_output(output);
+    process_->level_checker->on_output(output);
   }
   process_->message_faults->apply(output.send);
 }

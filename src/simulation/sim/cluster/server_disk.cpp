@@ -404,6 +404,7 @@ void Server::begin_member(const paxos::Cluster& cluster) {
   process.message_faults.emplace(around_, id_, transport, std::bind_front(&Server::send_later, this));
   process.checker.emplace(around_,
                           MemberChecker::Subject{*process.node, transport, clock_, paused_until_, conduct_, counters_});
+  process.level_checker.emplace(*this, *machines_, around_);
   host::PeerOptions options = peer_options();
   options.supported_level = process.is_earlier_release ? around_.knobs.held_level : options.supported_level;
   process.member.emplace(host::Member::Parts{*process.node, *process.storage, *this, *this, *this, &transport}, options,

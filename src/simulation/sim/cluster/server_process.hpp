@@ -11,6 +11,7 @@
 
 #include "replicated_log/host/disk/storage_service.hpp"
 #include "replicated_log/host/member/member.hpp"
+#include "simulation/sim/cluster/level_checker.hpp"
 #include "simulation/sim/cluster/member_checker.hpp"
 #include "simulation/sim/cluster/message_faults.hpp"
 #include "simulation/sim/cluster/server.hpp"
@@ -33,6 +34,7 @@ struct Server::Process {
   std::optional<Transport> transport;
   std::optional<MessageFaults> message_faults;
   std::optional<MemberChecker> checker;
+  std::optional<LevelChecker> level_checker;
   std::optional<host::Member> member;
   std::optional<Alarm> timer;
 

@@ -47,7 +47,6 @@ node::Node& ReplicaServer::begin(Restart restart, Counters& counters) {
   read_floor_.on_start(incarnation(), restart.stored.log.loss && !wear().is_copy);
   zookeeper_->begin(std::move(restart));
   membership_.emplace(*this, all_, around(), counters);
-  levels_.emplace(*this, all_, around());
   return zookeeper_->replica().node();
 }
 
@@ -56,8 +55,7 @@ MonoTime ReplicaServer::deadline(MonoTime now) const {
   return node().is_ready_leader() ? zookeeper_->replica().expirer().next_deadline(regular) : regular;
 }
 
-void ReplicaServer::observe_output(const node::Output& output) {
-  levels_->on_output(output);
+void ReplicaServer::observe_output(const node::Output& /*output*/) {
   if (time_checker_ != nullptr) {
     time_checker_->after_turn(zookeeper_->replica(), ticked_at());
   }
@@ -96,7 +94,6 @@ void ReplicaServer::ended(bool power) {
                        static_cast<std::int64_t>(raw(raft_core.applied_index()) - raw(flushed)));
   }
   membership_.reset();
-  levels_.reset();
   zookeeper_.reset();
   if (history_ != nullptr) {
     history_->end(power);

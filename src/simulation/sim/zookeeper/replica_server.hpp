@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "simulation/sim/cluster/server.hpp"
-#include "simulation/sim/zookeeper/level_checker.hpp"
 #include "simulation/sim/zookeeper/membership_checker.hpp"
 #include "simulation/sim/zookeeper/read_floor.hpp"
 #include "simulation/sim/zookeeper/replica_process.hpp"
@@ -140,8 +139,7 @@ class ReplicaServer final : public Server {
   HistoryHost* history_ = nullptr;
   TimeChecker* time_checker_ = nullptr;
   std::function<void()> on_end_;
-  std::optional<ReplicaProcess> zookeeper_;  // Exists while the process is running.
-  std::optional<LevelChecker> levels_;
+  std::optional<ReplicaProcess> zookeeper_;      // Exists while the process is running.
   std::optional<MembershipChecker> membership_;  // Exists once the process has started successfully.
   ReadFloor read_floor_;
   replica::FullDiskEviction eviction_;

@@ -1,11 +1,10 @@
-#include "simulation/sim/zookeeper/level_checker.hpp"
+#include "simulation/sim/cluster/level_checker.hpp"
 
 #include <fmt/format.h>
 
 #include "replicated_log/formats/entry/content_format.hpp"
 #include "replicated_log/formats/feature_level.hpp"
-#include "simulation/sim/zookeeper/replica_server.hpp"
-#include "zookeeper/wire/disk/content_format.hpp"
+#include "simulation/sim/cluster/server.hpp"
 
 namespace quorate::sim {
 
@@ -16,7 +15,7 @@ void LevelChecker::on_output(const node::Output& output) {
   const raft::Core& core = self_.core();
   for (const raft::Entry& entry : output.append) {
     if (core.role() == raft::Role::leader && entry.term == core.term()) {
-      const std::uint32_t level = formats::check_entry(wire::content_format, entry)->feature_level;
+      const std::uint32_t level = formats::check_entry(self_.format(), entry)->feature_level;
       if (level > around_.knobs.held_level && level > self_.node().state().feature_level() &&
           entry.kind == raft::EntryKind::command) {
         check_raise(level);

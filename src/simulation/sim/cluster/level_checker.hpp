@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "replicated_log/node/common/pump.hpp"
@@ -9,14 +10,14 @@
 
 namespace quorate::sim {
 
-class ReplicaServer;
+class Server;
 
 // Checks that one process, as the leader, raises the feature level past no member that holds it. A member may
 // go back at any time, so the leader answers only for what it can know.
 class LevelChecker {
  public:
   // `servers` are all machines, in the order of their ids. All arguments must outlive the process.
-  LevelChecker(const ReplicaServer& self, const std::vector<ReplicaServer*>& servers, const Surroundings& around)
+  LevelChecker(const Server& self, const std::vector<std::unique_ptr<Server>>& servers, const Surroundings& around)
       : self_(self), servers_(servers), around_(around) {}
 
   // Call it with each output of the node.
@@ -26,8 +27,8 @@ class LevelChecker {
   void check_raise(std::uint32_t level) const;
   [[nodiscard]] bool is_connected_and_holds(NodeId id) const;
 
-  const ReplicaServer& self_;
-  const std::vector<ReplicaServer*>& servers_;
+  const Server& self_;
+  const std::vector<std::unique_ptr<Server>>& servers_;
   Surroundings around_;
   // The incarnations of the members that were holding the level when they were last connected to this process.
   std::map<NodeId, std::uint64_t> known_holders_;
