@@ -110,7 +110,7 @@ quorate_process_test(counters counters)
 quorate_process_test(grants grants)
 quorate_process_test(access access)
 quorate_process_test(survival survival)
-quorate_process_test(way_back way_back)
+quorate_process_test(mixed_releases mixed_releases)
 quorate_process_test(reverted reverted)
 quorate_process_test(habits habits)
 quorate_process_test(spreading spreading)
@@ -196,6 +196,7 @@ if(sanitizer)
 endif()
 
 quorate_process_test(upgrade upgrade --next $<TARGET_FILE:quorate_next> ${loops})
+quorate_process_test(way_back way_back --next $<TARGET_FILE:quorate_next>)
 quorate_process_test(aborts aborts --faulty $<TARGET_FILE:quorate_faulty>)
 quorate_process_test(simulate simulate --canary $<TARGET_FILE:quorate_canary>)
 
@@ -205,7 +206,7 @@ set_property(TEST process_subtrees process_undo APPEND PROPERTY LABELS module_su
 
 # The quick tier (./check) runs these. They need kazoo and a C compiler, but neither a JVM nor ZooKeeper's C library.
 set(quick lab figures challenges commands everyday history golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade
-  getting_started generated_pages languages_python)
+  mixed_releases getting_started generated_pages languages_python)
 foreach(label IN LISTS quick)
   set_property(TEST process_${label} APPEND PROPERTY LABELS quick)
 endforeach()

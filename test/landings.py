@@ -1,7 +1,8 @@
 """Every earlier landing's data directory opens and holds what it held (docs/internals/architecture.md, chapter 8).
 
 A landing is landings/<name>.tar.gz, a data directory whose server was killed, beside <name>.json, what it must hold; of a
-cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.
+cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on. The sample of a release has all three.
+    python3 test/landings.py --make release-VERSION --release LEVEL [--restored]   a release's cluster, with what LEVEL allows
     python3 test/landings.py --make NAME               makes them from the binary; done once for each landing that changes a format
     python3 test/landings.py --make NAME --servers 3   the same of a cluster
     python3 test/landings.py --make NAME --keeper      with ClickHouse Keeper's writes, at feature level 4
@@ -29,7 +30,7 @@ import tempfile
 import time
 import types
 
-from harness import cases, cluster, protocol, segments, servers, takeover, waiting, web
+from harness import cases, cluster, protocol, segments, servers, takeover, upgrades, waiting, web
 from harness.machine import Machine
 
 HERE = pathlib.Path(__file__).resolve().parent / "landings"
@@ -100,8 +101,9 @@ def fill_keeper(connection):
 
 
 def fill_loopback(server):
-    """Adds two observers with one client address, after a request that was refused for it at the lower level."""
-    lines = ",".join(f"server.{number}=127.0.0.1:{number}1:{number}2:observer;127.0.0.1:12181" for number in (8, 9))
+    """Adds two observers with one client address, after a request without the permission."""
+    lines = ",".join(f"server.{number}=127.0.0.1:{servers.free_port()}:{servers.free_port()}:observer;127.0.0.1:12181"
+                     for number in (8, 9))
     body = protocol.buffer(lines) + protocol.buffer(None) * 2 + protocol.long(-1)
     cases.same(protocol.opened(server.port).call(16, body).error, -8, "the reconfig without permission")
     cases.same(as_super(server.port).call(16, body).error, 0, "the reconfig")
@@ -181,7 +183,7 @@ def begin(options, count, directories=()):
     three = cluster.Cluster(options, 3, SETTINGS, directories=dict(enumerate(directories, 1)))
     members = list(three)[:count]
     for member in members:
-        (web.with_admin(member) if options.erased else member).launch()
+        (web.with_admin(member) if options.erased or options.restored else member).launch()
     for member in members:
         member.wait_until_serving()
     return members
@@ -190,8 +192,11 @@ def begin(options, count, directories=()):
 def fill_by_migration(move):
     """The snapshot is taken while the server follows, so opening the sample replays transactions and the switch."""
     server = move.quorate.members[1]
-    del server.settings["server.1"]
-    server.settings.update(SETTINGS)
+    members = list(move.quorate)
+    if len(members) == 1:
+        del server.settings["server.1"]
+    for member in members:
+        member.settings.update(SETTINGS)
     move.start_zookeeper()
     move.start_quorate()
     move.await_checks("link")
@@ -200,7 +205,7 @@ def fill_by_migration(move):
     move.finish()
     owner = protocol.opened(server.port, TIMEOUT, session=old.id, password=old.password)
     owner.set("/empty", b"")
-    return [server], owner
+    return members, owner
 
 
 def fill_with_corrections(options):
@@ -224,7 +229,46 @@ def fill_with_corrections(options):
     return [server], owner
 
 
+def begin_by_restore(options):
+    """A cluster of three whose members have all restored the backup of another one."""
+    source = begin(options, 3)
+    backup = source[0].home / "backup"
+    protocol.opened(source[0].port).create("/before-the-restore")
+    subprocess.run([options.quorate, "backup", backup, "--auth", SUPER[1], "--server", f"127.0.0.1:{source[0].port}"], check=True)
+    for member in source:
+        member.kill()
+    directories = [member.home / "restored" for member in source]
+    for directory in directories:
+        subprocess.run([options.quorate, "restore", backup, directory], check=True)
+    return begin(options, 3, directories)
+
+
+def start_a_new_term(members, settings):
+    for member in members:
+        member.kill()
+    for member in members:
+        member.settings.update(settings)
+        member.launch()
+    for member in members:
+        member.wait_until_serving()
+
+
+def choose_for_release(options):
+    """A migration and an erasure each replace most of the other contents, so only the release that brought them has them."""
+    level = options.release
+    options.servers = 3
+    options.keeper, options.loopback, options.counters = level >= 4, 5 <= level < 11, level >= 6  # Groups rule out that reconfig.
+    options.migrated, options.erased = level == 7, level == 8
+    options.imported, options.wide, options.access, options.guarded = level >= 9, level >= 11, level >= 12, level >= 13
+    if level >= 2:
+        SETTINGS["reconfigEnabled"] = "true"
+    if level >= 3:
+        SETTINGS["authProvider.1"] = "org.apache.zookeeper.server.auth.X509AuthenticationProvider"
+
+
 def make(options, name, stack):
+    if options.release:
+        choose_for_release(options)
     if options.keeper:
         SETTINGS["keeperExtensions"] = "true"
     if options.loopback:
@@ -232,20 +276,30 @@ def make(options, name, stack):
     if options.wide:
         SETTINGS.update({"wideSequenceCounters": "true", "group.1": "1:2:3", "weight.1": "2"})
     if options.migrated:
-        move = stack.enter_context(takeover.Takeover(options, 2, same_ports=False, quorate_servers=1))
+        move = stack.enter_context(takeover.Takeover(options, 2, same_ports=False, quorate_servers=options.servers))
         members, owner = fill_by_migration(move)
     elif options.corrected:
         members, owner = fill_with_corrections(options)
     else:
-        members = begin(options, options.servers)
+        members = begin_by_restore(options) if options.restored else begin(options, options.servers)
+        if options.release:
+            start_a_new_term(members, {})
         if options.imported:
             fill_imports(options, members[0], "/in-snapshot")
         if options.wide:
             fill_wide(options, members[0], "/wide-in-snapshot")
         if options.access:
-            fill_access(options, members[0], "in-snapshot")
+            fill_access(options, members[0], "team-in-snapshot")
         owner = fill(members[0])
     server = members[0]
+    if options.release:
+        if options.erased:
+            fill_erasures(members)
+        waiting.until(lambda: all(list(member.data.glob("snapshots/*.snapshot")) for member in members), 20, "all have a snapshot")
+        start_a_new_term(members, {"snapCount": "100000"})  # What follows stays in the log.
+        owner = protocol.opened(server.port, TIMEOUT, session=owner.session.id, password=owner.session.password)
+        acl = ((31, "world", "anyone"), (1, "x509", "CN=reader") if options.release >= 3 else (1, "ip", "10.0.0.0/8"))
+        waiting.until(lambda: owner.create("/last-term", b"in the log", acl=acl).error == 0, 20, "a write in the last term")
     if options.keeper:
         fill_keeper(owner)
     if options.loopback:
@@ -253,7 +307,7 @@ def make(options, name, stack):
     if options.wide:
         fill_wide(options, server, "/wide-in-log")
     if options.access:
-        fill_access(options, server, "in-log")
+        fill_access(options, server, "team-in-log")
     if options.guarded:
         czxid = protocol.long(owner.create("/guarded").zxid)
         owner.send(7008, protocol.set_acl_body("/guarded", [(1, "world", "anyone")]) + czxid)
@@ -262,7 +316,7 @@ def make(options, name, stack):
         fill_counters(options, server)
     if options.imported:
         fill_imports(options, server, "/in-log")
-    if options.erased:
+    if options.erased and not options.release:
         fill_erasures(members)
     if options.recycled:
         waiting.until(lambda: owner.set("/missing", b"") and segments.newest_segment(server).stat().st_size % 2, 60,
@@ -275,12 +329,16 @@ def make(options, name, stack):
     expected = {"znodes": walk(reader), "session": session, "last_zxid": reader.ping().zxid}
     # A sample is opened with the extensions off, and the discovery znodes are not stored.
     expected["znodes"] = {path: znode for path, znode in expected["znodes"].items() if not path.startswith("/keeper")}
-    expected["history"] = history_of(options, server, expected["last_zxid"])
+    if not options.release or options.release >= 5:  # The journal came with that level.
+        expected["history"] = history_of(options, server, expected["last_zxid"])
     if options.access:
         expected["access"] = json.loads(access(options, server, "list", "--json"))
-        expected["access_history"] = rule_changes(options, server)
+        if options.release != 12:  # The release with that level kept no history of the rules.
+            expected["access_history"] = rule_changes(options, server)
     if options.corrected:
         expected["is_time_corrected"] = True
+    if options.release and options.release > 1:  # The first release does not report its level.
+        upgrades.await_level(members, options.release)
     for member in members:
         member.kill()
     if options.damaged:
@@ -293,7 +351,7 @@ def make(options, name, stack):
         server.kill()
     HERE.mkdir(exist_ok=True)
     (HERE / f"{name}.json").write_text(json.dumps(expected, indent=1) + "\n")
-    archives = [f"{name}.tar.gz"] if len(members) == 1 else [f"{name}-1.tar.gz", f"{name}-2.tar.gz"]
+    archives = [f"{name}.tar.gz"] if len(members) == 1 else [f"{name}-{number}.tar.gz" for number in range(1, 4 if options.release else 3)]
     for member, archive in zip(members, archives):
         subprocess.run(["tar", "--sort=name", "--owner=0", "--group=0", "-C", str(member.data), "-czf", str(HERE / archive), "."], check=True)
         print(f"made {archive}: {len(expected['znodes'])} znodes, {(HERE / archive).stat().st_size} bytes")
@@ -304,22 +362,26 @@ def opens(options, name):
     place = pathlib.Path(tempfile.mkdtemp(prefix="quorate-test-landing-"))
     try:
         directories = []
-        for path in sorted([*HERE.glob(f"{name}.tar.gz"), *HERE.glob(f"{name}-[12].tar.gz")]):
+        for path in sorted([*HERE.glob(f"{name}.tar.gz"), *HERE.glob(f"{name}-[123].tar.gz")]):
             directories.append(place / path.name)
             with tarfile.open(path) as archive:
                 archive.extractall(directories[-1])
-            (directories[-1] / "trust-copy").touch()  # A sample lacks the third voter (R-143).
+        for directory in directories if len(directories) < 3 else ():
+            (directory / "trust-copy").touch()  # The sample lacks the third voter (R-143).
         members = begin(options, len(directories), directories)
         server = members[0]
         connection = as_super(server.port)
         cases.check(connection.ping().zxid > expected["last_zxid"], "zxids went back")
-        found = walk(connection)
-        cases.same(sorted(found), sorted(expected["znodes"]), "paths")
-        if len(members) > 1:
-            del expected["znodes"]["/zookeeper/config"]  # It follows the files, and those name other ports now.
-        for path, znode in expected["znodes"].items():
-            wanted = {**znode, "acl": [tuple(entry) for entry in znode["acl"]]}
-            cases.same(found[path], wanted, path)
+        for member in members:
+            reader = cluster.synced(member)
+            reader.auth(*SUPER)
+            found = walk(reader)
+            cases.same(sorted(found), sorted(expected["znodes"]), "paths")
+            for path, znode in expected["znodes"].items():
+                if len(members) > 1 and path == "/zookeeper/config":
+                    continue  # It follows the files, and those name other ports now.
+                wanted = {**znode, "acl": [tuple(entry) for entry in znode["acl"]]}
+                cases.same(found[path], wanted, f"{path} on port {member.port}")
         if "history" in expected:
             cases.same(history_of(options, server, expected["last_zxid"]), expected["history"], "the history")
         if "access" in expected:
@@ -339,6 +401,11 @@ def opens(options, name):
         cases.same(resumed.call(103, protocol.buffer("/")).body[0], ["/mine"], "its ephemerals")
         resumed.close_session()
         cases.same(connection.exists("/mine").error, -101, "the ephemeral after its session's end")
+        cases.same(connection.create("/after-the-upgrade", b"new").error, 0, "a write")
+        for member in members:
+            cases.same(cluster.synced(member).get("/after-the-upgrade").body[0], b"new", "that write")
+        cluster.have_the_same_digests(members)
+        upgrades.await_level(members, upgrades.HIGHEST_LEVEL)
         for member in members:
             member.stop()
         return f"{len(found)} znodes"
@@ -349,6 +416,8 @@ def opens(options, name):
 def main():
     parser = servers.arguments(__doc__.splitlines()[0])
     parser.add_argument("--make", metavar="NAME", help="make the sample of this landing instead")
+    parser.add_argument("--release", type=int, metavar="LEVEL", help="with --make: a whole cluster of a release with this highest level")
+    parser.add_argument("--restored", action="store_true", help="with --release: start the cluster from a backup")
     parser.add_argument("--servers", type=int, choices=(1, 3), default=1, help="with --make: so many")
     parser.add_argument("--keeper", action="store_true", help="with --make: use ClickHouse Keeper's writes too")
     parser.add_argument("--loopback", action="store_true", help="with --make and --servers 3: use feature level 5 too")

@@ -1,8 +1,7 @@
 #!/usr/bin/python3
 """A rolling upgrade: one server after the other runs the next version, and clients of the others notice nothing (R-121, F-207).
 
-The next version is by default this one with one more feature level. Two real versions:
-    test/upgrade.py --quorate OLD --next NEW --same-level
+The next version is this one with one more feature level. `mixed_releases` runs the binaries of real releases.
 """
 
 import os
@@ -124,7 +123,6 @@ def simulated(options):
 def main():
     parser = servers.arguments(__doc__.splitlines()[0])
     parser.add_argument("--next", required=True, metavar="BIN", help="the version that takes over")
-    parser.add_argument("--same-level", action="store_true", help="do not expect a higher feature level afterwards")
     parser.add_argument("--leader", choices=("old", "new"), default="old", help="which version leads while both run")
     options = parser.parse_args()
     options.next = os.path.abspath(options.next)
@@ -132,14 +130,12 @@ def main():
     upgrade = Upgrade(options)
     steps = [("three old servers found a cluster", upgrade.founded), ("they are replaced under load", upgrade.one_after_the_other)]
     steps.append(("the old data is whole after a restart", upgrade.nothing_is_lost))
-    if not options.same_level:
-        steps += [("then more may be written", upgrade.level_rises), ("and the old version is refused", upgrade.old_one_is_refused)]
+    steps += [("then more may be written", upgrade.level_rises), ("and the old version is refused", upgrade.old_one_is_refused)]
     for name, case in steps:
         if not report.run(name, case, before_failure=upgrade.cluster.log_tails):
             break
     upgrade.cluster.destroy()
-    if not options.same_level:
-        report.run("versions come and go in the simulator", lambda: simulated(options))
+    report.run("versions come and go in the simulator", lambda: simulated(options))
     report.finish()
 
 

@@ -27,7 +27,7 @@
 #   ./check --long mutants:3/8     the third of eight equal shares of them, as the weekly jobs run them
 #   ./check --long headers         the debug preset, and each header and source file compiled alone
 #   ./check --long analyze         clang-tidy over every module, with clang's static analyzer
-#   ./check --long upgrade         a loaded cluster of each release (or of the commit QUORATE_BEFORE) is upgraded one server at a time; mixed clusters
+#   ./check --long upgrade         loaded clusters of 0.7.0 (or of the commit QUORATE_BEFORE) upgrade one server at a time and go back; 0.6.0 is refused
 #   ./check --long bench           the whole comparison with Debian's ZooKeeper, of one server and of three
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -168,42 +168,24 @@ long_analyze() {
   python3 tools/lint.py --only-clang build/asan-ubsan \
     --checks 'clang-analyzer-core.*,clang-analyzer-cplusplus.*,clang-analyzer-deadcode.*'
 }
-# Mixed clusters and fallbacks. Each of these tests is about something that this release lacks.
-beside_release() {  # commit binary
-  local test tests=() status=0
-  case $1 in
-    06251ff*) tests=("history --only older --older" "doctor --only older --older" "scaling --only old --old" "peer_security --only secret --old") ;;
-    d627bd14*) tests=("history --only older --older" "doctor --only older --older" "caps --older" "top --older" "large_directories --older") ;;
-    8aa2fea0*) tests=("subtrees --only older --older" "journal --only older --older" "clocks --only older --older" "damage --older") ;;
-    56c3a0b0*) tests=("damage --older" "keeper_move --only mixed --older") ;;
-    adb6bc74*) tests=("damage --older" "directories --older" "quorums --only upgrade --older" "counters --only older --older") ;;
-    13a666b0*) tests=("way_back --only there --older") ;;
-    33b19181*) tests=("damage --older") ;;
-    *) echo "no test of a mixed cluster is listed for $1" && [ -n "${QUORATE_BEFORE:-}" ] || status=1 ;;
-  esac
-  for test in "${tests[@]}"; do
-    echo "beside $1: ${test%% *}"
-    # shellcheck disable=SC2086  # The options follow the name.
-    test/run "${test%% *}" --quorate "$quorate" ${test#* } "$2" || status=1
-  done
-  return $status
+# Each release is built from its commit in a clone of its own, which stays for the next time.
+build_release() {  # commit
+  local tree=build/release-$1
+  [ -d "$tree" ] || git clone --quiet --shared --no-checkout . "$tree" || return 1
+  git -C "$tree" checkout --quiet --detach "$1" || { echo "commit $1 is missing; try git fetch --unshallow" >&2; return 1; }
+  (cd "$tree" && ./run --build)
 }
-# Each release is built from its commit in a clone of its own, which stays for the next time. Each version leads once while
-# both run.
 long_upgrade() {
-  local commit commits tree old leader status=0
+  local commit commits old refused=33b19181 status=0  # That is 0.6.0, the last release that cannot run beside this one.
   commits=${QUORATE_BEFORE:-$(grep . test/landings/releases)} || return 1
+  build_release $refused || return 1
   for commit in $commits; do
-    tree=build/release-$commit
-    old=$PWD/$tree/build/release/quorate
-    [ -d "$tree" ] || git clone --quiet --shared --no-checkout . "$tree" || return 1
-    git -C "$tree" checkout --quiet --detach "$commit" || { echo "commit $commit is missing; try git fetch --unshallow" >&2; return 1; }
-    (cd "$tree" && ./run --build) || return 1
-    for leader in old new; do
-      echo "from $("$old" --version), with the $leader version leading"
-      test/run upgrade --quorate "$old" --next "$quorate" --same-level --leader "$leader" || status=1
-    done
-    beside_release "$(git rev-parse "$commit")" "$old" || status=1
+    build_release "$commit" || return 1
+    old=$PWD/build/release-$commit/$quorate
+    echo "from $("$old" --version)"
+    test/run mixed_releases --quorate "$quorate" --older "$old" --refused "$PWD/build/release-$refused/$quorate" || status=1
+    test/run way_back --quorate "$quorate" --older "$old" --only there || status=1
+    test/run damage --quorate "$quorate" --older "$old" || status=1
   done
   return $status
 }

@@ -159,8 +159,6 @@ class Comparison:
     def standalone(self, settings, client=""):
         server = servers.tested(self.options, {**SETTINGS, **settings}).start()
         try:
-            if settings:
-                keeper.wait_for_extensions(server)
             return run_queries(self.options, server.port, client), persistent_paths(protocol.opened(server.port))
         finally:
             server.destroy()
@@ -193,7 +191,6 @@ class Comparison:
     def large_map(self):
         server = servers.tested(self.options, {**SETTINGS, **keeper.ON}).start()
         try:
-            keeper.wait_for_extensions(server)
             same(run_queries(self.options, server.port, queries=LARGE_MAP).dialects, [0], "handshakes")
         finally:
             server.destroy()
@@ -202,7 +199,6 @@ class Comparison:
         """An embedded ClickHouse starts no trace, so each request says that it has no context."""
         server = servers.tested(self.options, {**SETTINGS, **keeper.ON}).start()
         try:
-            keeper.wait_for_extensions(server)
             client = "".join(f"<{key}>true</{key}>" for key in ("use_xid_64", "pass_opentelemetry_tracing_context"))
             proxy = run_queries(self.options, server.port, client)
             return self.compare(proxy, persistent_paths(protocol.opened(server.port)), [keeper.TRACED])
@@ -227,7 +223,6 @@ class Comparison:
     def wide_xids_at_a_follower(self):
         with running(Cluster(self.options, 3, {**SETTINGS, **keeper.ON})) as cluster:
             follower, other = cluster.followers(cluster.leader())
-            keeper.wait_for_extensions(follower)
             proxy = run_queries(self.options, follower.port, "<use_xid_64>true</use_xid_64>")
             paths = persistent_paths(synced(other))
             have_the_same_digests(cluster)

@@ -62,8 +62,6 @@ class Extensions:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        for member in cluster:
-            keeper.wait_for_extensions(member)
         self.leader = cluster.leader()
         self.follower = cluster.followers(self.leader)[0]
         self.client = self.other = None
@@ -297,7 +295,7 @@ class Extensions:
         for member in self.cluster.start():
             again = Client(member.port)
             same(subtree(again, "/z"), ["/z/new"], f"server {member.number}")
-            check(WRITE_FLAGS <= again.flags(), f"server {member.number} has forgotten the feature level")
+            check(WRITE_FLAGS <= again.flags(), f"server {member.number} offers no writes after a restart")
         have_the_same_digests(self.cluster)
 
     def one_member_off(self, _):
@@ -361,7 +359,6 @@ def stored_keeper_znode(options):
 
 def largest_removal(options):
     with standalone(options, keeper.ON) as server:
-        keeper.wait_for_extensions(server)
         client = Client(server.port)
         paths = [f"/big/{number}" for number in range(REMOVED_MAX - 1)]
         make(client, "/big", "/small")
@@ -373,26 +370,17 @@ def largest_removal(options):
         expect(client, (remove_recursive("/big"), OK), (exists("/big"), NO_NODE))
 
 
-def before_the_feature_level(options):
-    """Only a leader with the setting raises the level, so an observer with it can offer only the reads."""
+def only_an_observer(options):
+    """Members without the setting apply the writes of one that has it."""
     cluster = Cluster(options, 3, observers=(3,))
     observer = cluster.members[3]
     observer.settings.update(keeper.ON)
     with running(cluster):
         client = Client(observer.port)
-        make(client, "/a")
-        same(client.flags(), READ_FLAGS | {TTL_FLAG}, "flags")
-        writes = [create_if_not_exists("/b"), remove_recursive("/a"), try_remove("/a"), multi(check_stat("/a")),
-                  multi(create("/b"), check_not_exists("/c"))]
-        expect(client, *((write, UNIMPLEMENTED) for write in writes), (filtered_list("/a"), OK),
-               (check_not_exists("/b"), OK), (multi(check_version("/a")), OK))
-        for member in cluster.followers(observer):
-            member.stop()
-            member.settings.update(keeper.ON)
-            member.start()
-        observer.wait_until_serving()  # It may not have heard of the new leader yet.
-        keeper.wait_for_extensions(observer)
-        expect(Client(observer.port), (remove_recursive("/a"), OK), (exists("/a"), NO_NODE))
+        make(client, "/a", "/a/b")
+        same(client.flags(), READ_FLAGS | WRITE_FLAGS | {TTL_FLAG}, "flags")
+        expect(client, (remove_recursive("/a"), OK), (exists("/a"), NO_NODE))
+        have_the_same_digests(cluster)
 
 
 def main():
@@ -409,7 +397,7 @@ def main():
                      on.other_handshakes, on.malformed_requests, on.request_sizes, on.restart,
                      on.one_member_off):
             report.run(case.__name__.replace("_", " "), on.run, case, before_failure=cluster.log_tails)
-    for case in (off_by_default, stored_keeper_znode, largest_removal, before_the_feature_level):
+    for case in (off_by_default, stored_keeper_znode, largest_removal, only_an_observer):
         report.run(case.__name__.replace("_", " "), case, options)
     report.finish()
 

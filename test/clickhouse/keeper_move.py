@@ -163,7 +163,7 @@ def refusals(site):
         body = protocol.create_body(ROOT + "/new") + struct.pack(">qqqi", 0, *numbers)
         same(protocol.opened(site.new.port).call(MULTI, protocol.multi_body([(IMPORT_ZNODE, body)])).error, -5, numbers)
     same(kept_of(site.new), before, "the state after refusals")
-    site.run(site.keeper, "load", ROOT, KEEP, text=dump_of(root), refusal="0.4.0")
+    site.run(site.keeper, "load", ROOT, KEEP, text=dump_of(root), refusal="only Quorate can keep versions")
     client.create("/foreign", acl=((15, "world", "anyone"),))
     site.run(site.new, "load", "/foreign", KEEP, text=dump_of({**root, "counter": 9}, new), refusal="admin")
     same(client.exists("/foreign/new").error, NO_NODE, "a child")

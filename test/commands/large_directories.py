@@ -127,7 +127,6 @@ class Directories(Commands):
         same(client.ping().error, OK, "a ping afterwards")
 
     def keepers_znodes(self):
-        keeper.wait_for_extensions(self.server)
         for path in ("/", "/keeper"):
             same(self.lines("ls", path), sorted(self.zk.get_children(path)), f"the children of {path}")
 

@@ -5,7 +5,7 @@ An operation is a pair of its opcode and its body, so the same value can be sent
 
 import struct
 
-from . import protocol, waiting
+from . import protocol
 from .protocol import Malformed, Reader, boolean, buffer, integer
 
 ON = {"keeperExtensions": "true"}
@@ -175,11 +175,3 @@ class Client:
     def flags(self):
         data = self.call(get(FLAGS))[1]
         return {flag for flag in range(8 * len(data)) if data[flag // 8] & (0x80 >> flag % 8)}
-
-
-def wait_for_extensions(server):
-    """The writes are offered once the cluster has raised its feature level."""
-    client = Client(server.port)
-    waiting.until(lambda: 4 in client.flags(), 60, "the server offers RemoveRecursive")
-    client.call((-11, b""))
-    client.connection.close()

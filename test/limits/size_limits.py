@@ -107,7 +107,6 @@ def main():
     def survives(case):
         if not server.is_running():
             server.start()
-        keeper.wait_for_extensions(server)
         case(server)
         waiting.until(lambda: not server.is_running() or server.answers_handshakes(), 60, "the server answers")
         check(server.is_running(), "the server has ended")

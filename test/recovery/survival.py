@@ -7,7 +7,7 @@ import subprocess
 from harness import cases, manual, protocol, servers, waiting, web
 from harness.admin_servers import trio
 from harness.cases import check, same
-from harness.cluster import figures, role, running, synced
+from harness.cluster import role, running, synced
 from harness.command_line import SUPER, at
 from harness.doctor import findings_of
 from harness.machine import Machine
@@ -24,7 +24,7 @@ KINDS = {"Znodes": "client_request delete_container migration ZnodeImage StateIm
          "Sessions": "create_session resume_session expire_session SessionImage",
          "Grants": "AccessRule change_access closed reads writes", "Revocations": "revoked", "Operators": "operates",
          "Groups": "refuse_change", "Corrections of the time": "correct_time TimeCorrection",
-         "Feature level": "raise_level", None: "abandoned erase_history"}
+         None: "abandoned erase_history raise_level"}
 
 
 def table():
@@ -110,8 +110,7 @@ class Source:
                  # A standalone server leaves the old text in place. That it serves shows that the groups are gone.
                  "Groups": b"group." in client.get("/zookeeper/config").body[0] and role(server) != "standalone",
                  "Corrections of the time": list(server.data.glob("history/*.corrections"))
-                 and abs(time_error(server)) < 60,
-                 "Feature level": figures(server).get("feature_level") == "12"}
+                 and abs(time_error(server)) < 60}
         return {row: bool(is_there) for row, is_there in found.items()}
 
     def serve(self, name):
@@ -190,9 +189,7 @@ def column(source, head, cells):
     same(set(present), set(cells), "the rows")
     for row, cell in cells.items():
         check(cell == "kept" or (cell == "dropped" and row.lower() in said.lower()), f"no word of {row} in: {said}")
-        # The replayed rules need the same level again.
-        is_derived = row == "Feature level" and "starts at feature level 12" in said
-        same(present[row], cell == "kept" or is_derived, f"whether it has the {row}")
+        same(present[row], cell == "kept", f"whether it has the {row}")
 
 
 def later_changes_are_named(source):
