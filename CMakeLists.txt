@@ -26,11 +26,11 @@ set(modules
   support/base support/net support/auth
   replicated_log/raft replicated_log/paxos replicated_log/formats replicated_log/node replicated_log/storage replicated_log/host
   zookeeper/tree zookeeper/wire zookeeper/replica zookeeper/history zookeeper/journal zookeeper/client zookeeper/migrate
-  zookeeper/subtree zookeeper/subtree_blocking zookeeper/recovery zookeeper/dump zookeeper/http_api
+  zookeeper/subtree zookeeper/subtree_blocking zookeeper/recovery zookeeper/dump zookeeper/admin zookeeper/http_api
   simulation/sim
   programs/rsm)
 if(PROJECT_IS_TOP_LEVEL)  # No library needs these.
-  list(APPEND modules support/web zookeeper/admin simulation/lab programs/server programs/cli)
+  list(APPEND modules support/web simulation/lab programs/server programs/cli)
 endif()
 foreach(module IN LISTS modules)
   add_subdirectory(src/${module})

@@ -47,8 +47,9 @@ DRIVES_NODE = re.compile(r"\bmutable_core\(|\bnode(_|\(\))?(\.|->)(step|tick|tak
 NODE_DRIVERS = {"node", "host", "lab"}
 # What would bring the client's threads and sockets into its pure folders, and the files there that are shells.
 IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"zookeeper/client/runtime\.hpp"|"support/net/(?!address|transfer)\w+\.hpp"|<unordered_)')
-# The HTTP API is pure, but uses two modules that are not. These are their parts that it may include.
-IMPURE_OF_API = re.compile(r'#include (<quorate/client\.hpp>|"zookeeper/client/(runtime|io/|public/|load/)|"support/net/(?!(transfer|http/message)\.hpp))')
+# The HTTP API is pure, but uses some modules that are not. These are their parts that it may include.
+IMPURE_OF_API = re.compile(r'#include (<quorate/client\.hpp>|"zookeeper/client/(runtime|io/|public/|load/)|"support/net/(?!(transfer|http/message)\.hpp)'
+                           r'|"zookeeper/migrate/(?!live/)|"zookeeper/recovery/(?!(advice|next_step|report_text)\.hpp))')
 SHELLS = ("src/zookeeper/client/runtime.hpp",)
 INCLUDE = re.compile(r'^#include "([^"]+)"')
 PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/[\w/]+\.hpp)>")

@@ -26,6 +26,7 @@ CASES = [
     ("src/replicated_log/raft/planted.cpp", "long f() { return std::chrono::steady_clock::now(); }\n", "in the pure room raft"),
     ("src/zookeeper/http_api/reads/planted.cpp", "#include <mutex>\n", "in the pure room http_api"),
     ("src/zookeeper/http_api/reads/planted.cpp", '#include "support/net/clock.hpp"\n', "from zookeeper/http_api/host.hpp"),
+    ("src/zookeeper/http_api/cluster/planted.cpp", '#include "zookeeper/recovery/rescue.hpp"\n', "from zookeeper/http_api/host.hpp"),
     ("src/zookeeper/tree/planted.cpp", '#include "replicated_log/raft/common/types.hpp"\n', "tree may not include raft"),
     ("src/support/web/CMakeLists.txt", "quorate_module(web USES base tree)\n", "support may not use tree"),
     ("src/support/base/planted.cpp", '#include "nowhere.hpp"\n', "not rooted at src/"),

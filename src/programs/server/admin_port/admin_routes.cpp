@@ -1,6 +1,5 @@
 #include "programs/server/admin_port/admin_routes.hpp"
 
-#include "programs/server/admin_port/console/console_api.hpp"
 #include "programs/server/admin_port/http/sasl_login.hpp"
 
 namespace quorate::server {

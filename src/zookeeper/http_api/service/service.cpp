@@ -3,11 +3,12 @@
 #include <optional>
 #include <string>
 
+#include "zookeeper/http_api/cluster/cluster_routes.hpp"
 #include "zookeeper/http_api/routes/openapi.hpp"
 
 namespace quorate::http_api {
 
-Service::Service(Host& host) : host_(host) {
+Service::Service(Host& host, ClusterHost* cluster) : host_(host) {
   handlers_.emplace("openapi.json", [&host, document = std::string()](const ApiCall& call) mutable {
     document = document.empty() ? openapi_document(host.settings().version) : document;
     call.reply(document);
@@ -19,6 +20,10 @@ Service::Service(Host& host) : host_(host) {
   add_session_routes(handlers_, gateway_, waiters_);
   add_subtree_routes(handlers_, gate_, gateway_);
   add_history_routes(handlers_, gate_, gateway_);
+  if (cluster != nullptr) {
+    add_cluster_routes(handlers_, host, *cluster);
+    add_doctor_route(handlers_, gate_, *cluster);
+  }
 }
 
 void Service::answer(const ApiRoute& route, const ApiCall& call) {

@@ -7,21 +7,21 @@
 
 namespace quorate::http_api {
 
+class ClusterHost;
+
 // Answers the requests under /api/v1/, once they are parsed and their callers are known. A request reads through the
 // ReadGate, and writes through the Gateway. HTTP thread only. No task of the host may run after it is destroyed.
 class Service {
  public:
-  explicit Service(Host& host);
+  // Without `cluster`, it lacks the routes about the whole cluster.
+  explicit Service(Host& host, ClusterHost* cluster = nullptr);
 
-  // The server adds the handlers of the routes that need more than a Host offers, such as the views of the cluster. A
-  // POST reaches its handler only with a login, but the handler must check that login's permissions.
+  // A POST reaches its handler only with a login, but the handler must check that login's permissions.
   [[nodiscard]] Handlers& handlers() { return handlers_; }
 
   // Checks the login, the parameters, the caps and the read level in this order, and runs the route's handler, which
   // must exist. That of a GET gets only a valid `path`. The answer goes to the call's responder, at once or later.
   void answer(const ApiRoute& route, const ApiCall& call);
-
-  [[nodiscard]] ReadGate& gate() { return gate_; }
 
  private:
   Host& host_;

@@ -16,6 +16,7 @@
 
 #include "support/base/text.hpp"
 #include "zookeeper/dump/dump_format.hpp"
+#include "zookeeper/http_api/cluster/cluster_host.hpp"
 #include "zookeeper/http_api/testing/memory_host.hpp"
 #include "zookeeper/replica/front/caps/cap.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
@@ -26,7 +27,7 @@ namespace {
 
 using Arguments = std::map<std::string, std::string>;
 
-// The server adds the handlers of these routes, which show the cluster or act on it. They name no znode.
+// These routes need a server: they log in, or they show the cluster or act on it. They name no znode.
 constexpr auto routes_of_the_server = std::to_array<std::string_view>(
     {"login", "logout", "cluster", "doctor", "leader/changes", "leader/transfer", "time/correct", "migration",
      "sessions", "sessions/ended", "session", "session/end", "traffic"});
@@ -207,8 +208,20 @@ class EveryRoute : public ::testing::TestWithParam<std::size_t> {
   Zxid before_change_{};
 };
 
-TEST_P(EveryRoute, has_a_handler_in_the_module_unless_it_shows_the_cluster) {
+// A server that has no main loop yet, and has heard from nobody.
+struct StartingServer final : ClusterHost {
+  [[nodiscard]] NodeId self() const override { return NodeId{1}; }
+  [[nodiscard]] WallTime wall_time() const override { return {}; }
+  [[nodiscard]] bool has_loop() const override { return false; }
+  [[nodiscard]] formats::ServerReports reports() const override { return {}; }
+  bool post_to_cluster(std::move_only_function<void(ClusterLoop&)> /*task*/) override { return false; }
+};
+
+TEST_P(EveryRoute, has_a_handler_in_the_module_unless_it_is_about_logins) {
   testing::MemoryHost host;
+  StartingServer server;
+  EXPECT_NE(Service(host, &server).handlers().contains(route().name),
+            route().name == "login" || route().name == "logout");
   EXPECT_NE(Service(host).handlers().contains(route().name), is_of_the_server(route()));
   EXPECT_FALSE(is_of_the_server(route()) && names_znode(route()));
 }

@@ -20,6 +20,7 @@
 #include "zookeeper/admin/cluster/disk_comparison.hpp"
 #include "zookeeper/admin/cluster/leader_history.hpp"
 #include "zookeeper/admin/cluster/reports.hpp"
+#include "zookeeper/http_api/cluster/cluster_host.hpp"
 #include "zookeeper/replica/replica.hpp"
 
 namespace quorate::server {
@@ -27,22 +28,18 @@ namespace quorate::server {
 // Lets one server report on the whole cluster. It asks the other members for their reports over the peer connections,
 // answers their inquiries, and keeps the history of leader changes and outages. Consensus does not depend on it: a lost
 // or malformed message only leaves a gap in an answer, or leaves the leader unaware of a priority. Main loop only.
-class ClusterMonitor {
+class ClusterMonitor final : public http_api::Surveyor {
  public:
-  static constexpr std::int64_t answer_ms_max = 750;  // A member that takes longer is reported as not answering.
   // Limits surveys plus await() callbacks. The same limit applies separately to reports being prepared for peers.
   static constexpr std::size_t pending_max = 64;
-
-  using Receiver = std::move_only_function<void(const admin::Survey&)>;
 
   ClusterMonitor(const Config& config, const MemberReporter::Sources& sources, host::Member& member,
                  const storage::DataDirectory& directory);
 
-  // Asks every member, and calls `receiver` in a later loop iteration. If has_room() is false, `receiver` is dropped.
-  void survey(const admin::Inquiry& inquiry, Receiver receiver);
-  // Calls `is_over` in every loop iteration until it returns true. Check has_room() first.
-  void await(std::move_only_function<bool()> is_over) { awaited_.push_back(std::move(is_over)); }
-  [[nodiscard]] bool has_room() const { return surveys_.size() + awaited_.size() < pending_max; }
+  void survey(const admin::Inquiry& inquiry, Receiver receiver) override;
+  void await(std::move_only_function<bool()> is_over) override { awaited_.push_back(std::move(is_over)); }
+  [[nodiscard]] bool has_room() const override { return surveys_.size() + awaited_.size() < pending_max; }
+  void ask_for_reports() override { member_.ask_for_reports(); }
 
   // Tells the other members why this leader has started to transfer its leadership.
   void explain_handover(NodeId successor, host::HandoverCause cause);

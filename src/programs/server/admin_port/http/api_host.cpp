@@ -7,9 +7,11 @@
 #include <sys/socket.h>
 #include <utility>
 
+#include "programs/server/admin_port/cluster/cluster_monitor.hpp"
 #include "programs/server/admin_port/status/ensemble_status.hpp"
 #include "programs/server/config/loop_config.hpp"
 #include "programs/server/disk/history_service.hpp"
+#include "programs/server/migration/migration_service.hpp"
 #include "programs/server/process/audit_log.hpp"
 #include "programs/server/process/logging.hpp"
 #include "programs/server/process/version.hpp"
@@ -146,11 +148,33 @@ bool ApiHost::wait(const std::function<void(std::shared_ptr<void>)>& start) {
   start(std::shared_ptr<void>(promise.get(), [promise](void*) { promise->set_value(); }));
   const MonoTime deadline = after_ms(now(), http_api::call_ms_max);
   while (ended.wait_for(loop_check) != std::future_status::ready) {
-    if (now() >= deadline || loop_.vitals(now()).stage != admin::Stage::running) {
+    if (now() >= deadline || !has_loop()) {
       return false;
     }
   }
   return true;
+}
+
+WallTime ApiHost::wall_time() const {
+  return net::wall_now();
+}
+
+bool ApiHost::post_to_cluster(std::move_only_function<void(http_api::ClusterLoop&)> task) {
+  return loop_.post([run = std::move(task)](LoopView& view) mutable {
+    http_api::ClusterLoop loop = cluster_loop_of(view);
+    run(loop);
+  });
+}
+
+http_api::ClusterLoop cluster_loop_of(LoopView& view) {
+  return {.replica = view.replica,
+          .cluster = view.cluster,
+          .self = view.config.node,
+          .now = view.now,
+          .election_ms = view.config.cluster.election_ms,
+          .has_migration = view.migration != nullptr,
+          .coordinator = view.migration != nullptr ? view.migration->coordinator() : nullptr,
+          .find_step = std::bind_front(&HistoryService::find_step, &view.history)};
 }
 
 }  // namespace quorate::server

@@ -7,12 +7,13 @@
 #include "programs/server/admin_port/http/login_rules.hpp"
 #include "support/net/http/service.hpp"
 #include "support/net/rate_limiter.hpp"
+#include "zookeeper/http_api/cluster/cluster_host.hpp"
 #include "zookeeper/http_api/service/service.hpp"
 
 namespace quorate::server {
 
 // Runs the HTTP API in a real server: it supplies the clock, the threads and the socket pairs.
-class ApiHost final : public http_api::Host {
+class ApiHost final : public http_api::Host, public http_api::ClusterHost {
  public:
   ApiHost(const Config& config, net::http::Service& http, LoopLink& loop, const LoginRules& rules);
 
@@ -36,6 +37,12 @@ class ApiHost final : public http_api::Host {
   void execute(Work work, Task task) override;
   [[nodiscard]] bool wait(const std::function<void(std::shared_ptr<void>)>& start) override;
 
+  [[nodiscard]] NodeId self() const override { return config_.node; }
+  [[nodiscard]] WallTime wall_time() const override;
+  [[nodiscard]] bool has_loop() const override { return loop_.vitals(now()).stage == admin::Stage::running; }
+  [[nodiscard]] formats::ServerReports reports() const override { return loop_.reports(); }
+  bool post_to_cluster(std::move_only_function<void(http_api::ClusterLoop&)> task) override;
+
  private:
   const Config& config_;
   net::http::Service& http_;
@@ -44,8 +51,10 @@ class ApiHost final : public http_api::Host {
   const http_api::Settings settings_;
   std::mutex log_mutex_;
   net::RateLimiter log_rate_{1'000'000, 100};  // Keeps an application's writes from flooding the server's log.
-  http_api::Service service_{*this};
+  http_api::Service service_{*this, this};
   std::array<std::unique_ptr<Worker>, 2> executors_;  // Declared last, because their tasks use the other members.
 };
+
+[[nodiscard]] http_api::ClusterLoop cluster_loop_of(LoopView& view);
 
 }  // namespace quorate::server

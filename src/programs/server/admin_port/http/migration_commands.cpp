@@ -1,4 +1,4 @@
-// The HTTP side of a live migration: the admin commands of `quorate migrate`, and the console's route.
+// The admin commands of `quorate migrate`.
 
 #include <array>
 #include <functional>
@@ -6,56 +6,18 @@
 #include <string>
 #include <utility>
 
-#include "programs/server/admin_port/console/console_api.hpp"
+#include "programs/server/admin_port/http/admin_router.hpp"
 #include "programs/server/config/client_tls_config.hpp"
 #include "programs/server/migration/differences.hpp"
 #include "programs/server/migration/migration_service.hpp"
 #include "support/base/text.hpp"
+#include "zookeeper/http_api/cluster/cluster_routes.hpp"
 
 namespace quorate::server {
 namespace {
 
 constexpr const char* no_migration = "this server has no migration.source";
 constexpr const char* still_starting = "this server is starting, or waiting for the others";
-
-// Writes the part of the status that every console user may see. It names no znode.
-void write_migration_summary(JsonWriter& json, LoopView& loop) {
-  static constexpr std::array<std::string_view, 5> phases{"none", "copying", "following", "switching", "done"};
-  const wire::MigrationState& state = loop.replica.migration();
-  const migrate::Coordinator* coordinator = loop.migration->coordinator();
-  const NodeId leader = loop.replica.core().leader();
-  json.field("phase", phases.at(std::to_underlying(state.phase)))
-      .field("server", std::to_string(raw(loop.config.node)))
-      .text_or_null("leader", leader == NodeId{} ? "" : std::to_string(raw(leader)))
-      .field("zxid", hex_id(state.zxid))
-      .field("znodes", loop.replica.tree().znode_count())
-      .field("sessions", loop.replica.tree().sessions().size())
-      .field("blocked", state.is_mirroring() && (!state.fault.empty() || state.digest.differs()))
-      .field("attempt", state.attempt)
-      .field("switched_ms", state.switched_ms);
-  json.key("comparison");
-  if (const auto& last = state.verification; last.time_ms == 0) {
-    json.value(nullptr);
-  } else {
-    json.begin_object();
-    json.field("time_ms", last.time_ms).field("zxid", hex_id(last.zxid)).field("identical", last.difference.empty());
-    json.end();
-  }
-  json.key("link");
-  if (coordinator == nullptr) {
-    json.value(nullptr);
-    return;
-  }
-  const migrate::Follower::Status link = coordinator->link(loop.now);
-  json.begin_object();
-  json.text_or_null("zookeeper", link.leader)
-      .field("epoch", link.epoch)
-      .field("lag_transactions", link.lag_transactions)
-      .field("lag_ms", link.lag_ms)
-      .field("copy_percent", link.copy_percent)
-      .text_or_null("old_leader", coordinator->old_leader());
-  json.end();
-}
 
 void write_source_server(JsonWriter& json, const migrate::Coordinator::ServerView& server) {
   static constexpr std::array<std::string_view, 4> aftermaths{"", "seal", "starting", "down"};
@@ -86,7 +48,7 @@ void write_source_server(JsonWriter& json, const migrate::Coordinator::ServerVie
 
 void write_migration_status(JsonWriter& json, LoopView& loop, const migrate::SwitchOptions& options) {
   const wire::MigrationState& state = loop.replica.migration();
-  write_migration_summary(json, loop);
+  http_api::write_migration_summary(json, cluster_loop_of(loop));
   json.text_or_null("difference", state.verification.difference)
       .text_or_null("abort_reason", state.abort_reason)
       .text_or_null("port_trouble", loop.migration->ports().trouble())
@@ -224,19 +186,6 @@ void add_migration_commands(AdminRouter& router) {
                       .method = "POST",
                       .handler = std::bind_front(answer_forwarder, std::ref(router)),
                       .is_audited = false});
-}
-
-void add_migration_route(http_api::Handlers& routes, AdminRouter& router) {
-  const auto describe = [](LoopView& loop, const ApiCall& call) {
-    JsonWriter json;
-    if (loop.migration != nullptr) {
-      write_migration_summary(json, loop);
-    } else {
-      json.field("phase", nullptr);
-    }
-    call.reply(json);
-  };
-  routes.emplace("migration", on_main_loop(router.loop(), LoopSource::status, describe));
 }
 
 }  // namespace quorate::server

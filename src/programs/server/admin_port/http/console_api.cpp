@@ -1,9 +1,10 @@
-#include "programs/server/admin_port/console/console_api.hpp"
+// The console's pages, and the way into the HTTP API: the checks of the Host header and the origin, and logins.
 
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
+#include "programs/server/admin_port/http/admin_router.hpp"
 #include "programs/server/admin_port/http/identities.hpp"
 #include "support/base/ensure.hpp"
 #include "support/net/clock.hpp"
@@ -12,6 +13,7 @@
 namespace quorate::server {
 
 using http_api::api_prefix;
+using http_api::ApiCall;
 using http_api::ApiRoute;
 using http_api::find_api_route;
 using net::http::Request;
@@ -141,29 +143,12 @@ void add_console(AdminRouter& router) {
     router.add_open("GET", path, std::bind_front(serve_console_page, std::ref(router)));
   }
   router.add_open("*", fmt::format("{}*", api_prefix), std::bind_front(dispatch_api_call, std::ref(router)));
-  http_api::Handlers& handlers = router.api_host().service().handlers();
-  add_cluster_routes(handlers, router);
-  add_doctor_route(handlers, router);
-  add_migration_route(handlers, router);
+  const http_api::Handlers& handlers = router.api_host().service().handlers();
   for (const ApiRoute& route : http_api::api_routes()) {
     ensure(handlers.contains(route.name) || route.name == "login" || route.name == "logout",
            "every route has a handler");
     router.note_route(fmt::format("{}{}", api_prefix, route.name), route.access);
   }
-}
-
-http_api::Handler on_main_loop(LoopLink& link, LoopSource source,
-                               std::function<void(LoopView&, const ApiCall&)> handle) {
-  return [&link, source, handle = std::move(handle)](const ApiCall& call) {
-    const auto task = [source, handle, call](LoopView& loop) {
-      if (source == LoopSource::status || http_api::require_complete_tree(loop.replica, call)) {
-        handle(loop, call);
-      }
-    };
-    if (!link.post(task)) {
-      call.fail(http_api::no_loop);
-    }
-  };
 }
 
 }  // namespace quorate::server

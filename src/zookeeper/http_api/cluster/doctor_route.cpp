@@ -5,22 +5,19 @@
 #include <memory>
 #include <utility>
 
-#include "programs/server/admin_port/cluster/cluster_monitor.hpp"
-#include "programs/server/admin_port/console/console_api.hpp"
-#include "replicated_log/host/member/member.hpp"
-#include "support/net/clock.hpp"
 #include "zookeeper/admin/doctor/findings.hpp"
+#include "zookeeper/http_api/cluster/cluster_routes.hpp"
 #include "zookeeper/http_api/reads/tree_walk.hpp"
 #include "zookeeper/recovery/advice.hpp"
 #include "zookeeper/recovery/report_text.hpp"
 #include "zookeeper/replica/sessions/session_logins.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 
-namespace quorate::server {
+namespace quorate::http_api {
 namespace {
 
 // Finds the largest values and lists of children among the znodes that the caller may read.
-class SizeWalk final : public http_api::TreeWalk {
+class SizeWalk final : public TreeWalk {
  public:
   static constexpr std::size_t visits_max = 10'000'000;
 
@@ -37,7 +34,7 @@ class SizeWalk final : public http_api::TreeWalk {
 
  private:
   Next visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child,
-             http_api::SliceTimer& /*timer*/) override {
+             SliceTimer& /*timer*/) override {
     if (child.has_children || child.data.size() >= admin::LargeZnodes::bytes_min) {
       if (may_read(tree, parent, child)) {
         measure(tree, child_path(parent, child.name));
@@ -114,24 +111,24 @@ void reply_with_reports(const ApiCall& call, JsonWriter json, const formats::Ser
 }
 
 // A server that has no main loop yet knows only the reports.
-void reply_while_starting(AdminRouter& router, const ApiCall& call) {
-  const formats::ServerReports reports = router.loop().reports();
+void reply_while_starting(const ClusterHost& server, const ApiCall& call) {
+  const formats::ServerReports reports = server.reports();
   if (reports.empty()) {
-    call.fail(http_api::no_loop);
+    call.fail(no_loop);
   } else {
-    reply_with_reports(call, admin::doctor_json(router.config().node, net::wall_now(), reports), reports);
+    reply_with_reports(call, admin::doctor_json(server.self(), server.wall_time(), reports), reports);
   }
 }
 
 // Gives the other servers a moment to send their reports. A member whose report is late may still be
 // known to serve.
-void await_reports(AdminRouter& router, const ApiCall& call, const admin::Survey& survey,
+void await_reports(Host& host, const ClusterHost& server, const ApiCall& call, const admin::Survey& survey,
                    const admin::Diagnoses& findings, int looks_left = 10) {
   constexpr std::int64_t look_interval_ms = 50;
-  formats::ServerReports reports = router.loop().reports();
+  formats::ServerReports reports = server.reports();
   if (looks_left > 0 && !std::ranges::all_of(reports, &formats::ServerReport::is_running)) {
-    router.service().after(look_interval_ms, [&router, call, survey, findings, looks_left] {
-      await_reports(router, call, survey, findings, looks_left - 1);
+    host.after(look_interval_ms, [&host, &server, call, survey, findings, looks_left] {
+      await_reports(host, server, call, survey, findings, looks_left - 1);
     });
     return;
   }
@@ -151,15 +148,15 @@ void await_reports(AdminRouter& router, const ApiCall& call, const admin::Survey
 
 }  // namespace
 
-void add_doctor_route(http_api::Handlers& routes, AdminRouter& router) {
-  routes.emplace("doctor", [&router](const ApiCall& call) {
-    if (router.loop().vitals(net::monotonic_now()).stage != admin::Stage::running) {
+void add_doctor_route(Handlers& routes, ReadGate& gate, ClusterHost& server) {
+  routes.emplace("doctor", [&gate, &host = gate.host(), &server](const ApiCall& call) {
+    if (!server.has_loop()) {
       constexpr std::int64_t two_rounds_ms = 2200;  // By then, the reports show whatever happened before this call.
-      router.service().after(two_rounds_ms, [&router, call] { reply_while_starting(router, call); });
+      host.after(two_rounds_ms, [&server, call] { reply_while_starting(server, call); });
       return;
     }
-    const auto examine = [&router, call, walk = std::make_shared<SizeWalk>(call.caller())](
-                             http_api::MainLoop& loop, http_api::SliceTimer& timer) {
+    const auto examine = [&host, &server, call, walk = std::make_shared<SizeWalk>(call.caller())](MainLoop& loop,
+                                                                                                  SliceTimer& timer) {
       admin::LargeZnodes large{.is_complete = false};
       admin::HighCounters counters;
       admin::OpenTree open;
@@ -172,22 +169,22 @@ void add_doctor_route(http_api::Handlers& routes, AdminRouter& router) {
         open = find_open_tree(loop.replica(), call.caller());
         counters = {.highest = tree.high_counters(call.caller().credentials()), .count = tree.high_counter_count()};
       }
-      const auto survey = [&router, call, counters, large, open](LoopView& view) {
-        view.member.ask_for_reports();
-        view.cluster.survey(admin::doctor_inquiry(),
-                            [&router, call, counters, large, open](const admin::Survey& found) {
-                              router.service().post([&router, call, counters, large, open, answers = found] {
-                                await_reports(router, call, answers, admin::diagnose(answers, large, counters, open));
-                              });
-                            });
+      const auto survey = [&host, &server, call, counters, large, open](ClusterLoop& view) {
+        view.cluster.ask_for_reports();
+        view.cluster.survey(
+            admin::doctor_inquiry(), [&host, &server, call, counters, large, open](const admin::Survey& found) {
+              host.post([&host, &server, call, counters, large, open, answers = found] {
+                await_reports(host, server, call, answers, admin::diagnose(answers, large, counters, open));
+              });
+            });
       };
-      if (!router.loop().post(survey)) {
-        call.fail(http_api::no_loop);
+      if (!server.post_to_cluster(survey)) {
+        call.fail(no_loop);
       }
       return false;
     };
-    router.api_host().service().gate().scans().start(call, examine);
+    gate.scans().start(call, examine);
   });
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::http_api

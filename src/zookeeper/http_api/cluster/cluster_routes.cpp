@@ -1,3 +1,5 @@
+#include "zookeeper/http_api/cluster/cluster_routes.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -6,28 +8,24 @@
 #include <string>
 #include <utility>
 
-#include "programs/server/admin_port/cluster/cluster_monitor.hpp"
-#include "programs/server/admin_port/console/console_api.hpp"
-#include "programs/server/disk/history_service.hpp"
 #include "replicated_log/formats/feature_level.hpp"
 #include "replicated_log/node/state/clock_keeper.hpp"
 #include "support/base/text.hpp"
-#include "support/net/clock.hpp"
 #include "zookeeper/admin/cluster/cluster_view.hpp"
 #include "zookeeper/admin/cluster/leader_history.hpp"
 #include "zookeeper/admin/cluster/load_history.hpp"
 #include "zookeeper/admin/cluster/session_view.hpp"
 #include "zookeeper/admin/cluster/traffic_view.hpp"
+#include "zookeeper/admin/status.hpp"
 #include "zookeeper/replica/front/caps/cap_table.hpp"
 #include "zookeeper/replica/front/connections/traffic_sample.hpp"
 
-namespace quorate::server {
+namespace quorate::http_api {
 
 namespace {
 
-static_assert(http_api::load_seconds_max == admin::LoadHistory::seconds_max &&
-              http_api::leader_changes_max == admin::LeaderHistory::changes_max &&
-              http_api::session_rows_max == admin::report_rows_max);
+static_assert(load_seconds_max == admin::LoadHistory::seconds_max &&
+              leader_changes_max == admin::LeaderHistory::changes_max && session_rows_max == admin::report_rows_max);
 
 // The most sessions examined for one page of a listing. That takes about a millisecond.
 constexpr std::size_t session_looks_max = 5000;
@@ -61,7 +59,7 @@ bool could_list(const Caller& caller, const tree::Tree& tree, std::string_view p
 
 // Turns a finished survey of the cluster into the call's answer. It runs on the main loop.
 using SurveyWriter = std::function<void(const admin::Survey&, const admin::Viewer&)>;
-void with_survey(LoopView& loop, const ApiCall& call, const admin::Inquiry& inquiry, SurveyWriter write) {
+void with_survey(ClusterLoop& loop, const ApiCall& call, const admin::Inquiry& inquiry, SurveyWriter write) {
   loop.cluster.survey(inquiry, [&replica = loop.replica, call, then = std::move(write)](const admin::Survey& survey) {
     const Caller& caller = call.caller();
     then(survey, {.sees_identities = is_operator(caller, replica.tree()), .sees_path = [&](std::string_view path) {
@@ -74,13 +72,13 @@ NodeId server_parameter(const ApiCall& call) {
   return node_id(static_cast<std::uint64_t>(call.integer("server")));
 }
 
-void get_cluster(LoopView& loop, const ApiCall& call) {
+void get_cluster(ClusterLoop& loop, const ApiCall& call) {
   with_survey(
       loop, call, {.wants_member = true, .load_seconds = call.count("seconds")},
       [call](const admin::Survey& survey, const admin::Viewer&) { call.reply(admin::cluster_json(survey).finish()); });
 }
 
-void get_leader_changes(LoopView& loop, const ApiCall& call) {
+void get_leader_changes(ClusterLoop& loop, const ApiCall& call) {
   with_survey(loop, call, {.wants_member = true, .wants_details = true},
               [call](const admin::Survey& survey, const admin::Viewer&) {
                 call.reply(admin::leader_changes_json(survey, call.count("limit")).finish());
@@ -114,7 +112,7 @@ void write_caps(JsonWriter& json, const Caller& caller, const tree::Tree& tree) 
   json.end();
 }
 
-void get_traffic(LoopView& loop, const ApiCall& call) {
+void get_traffic(ClusterLoop& loop, const ApiCall& call) {
   const admin::TrafficOrder order = order_parameter(call);
   with_survey(loop, call, {.wants_traffic = true, .path_depth = call.count("depth"), .traffic_order = order},
               [call, order, &replica = loop.replica](const admin::Survey& survey, const admin::Viewer& viewer) {
@@ -125,7 +123,7 @@ void get_traffic(LoopView& loop, const ApiCall& call) {
               });
 }
 
-void get_ended_sessions(LoopView& loop, const ApiCall& call) {
+void get_ended_sessions(ClusterLoop& loop, const ApiCall& call) {
   const std::size_t limit = call.count("limit");
   with_survey(loop, call, {.ended = limit, .with_closed = call.flag("closed")},
               [call, limit](const admin::Survey& survey, const admin::Viewer& viewer) {
@@ -161,7 +159,7 @@ admin::SessionPage session_page(const tree::Tree& tree, std::optional<SessionId>
   return page;
 }
 
-void get_sessions(LoopView& loop, const ApiCall& call) {
+void get_sessions(ClusterLoop& loop, const ApiCall& call) {
   const auto after = call.parameter("after") ? std::optional(SessionId{call.integer("after")}) : std::nullopt;
   const auto server = call.parameter("server") ? std::optional(server_parameter(call)) : std::nullopt;
   admin::SessionPage found = session_page(loop.replica.tree(), after, server, call.count("limit"));
@@ -195,7 +193,7 @@ void describe_session(const ApiCall& call, const tree::Tree& tree, SessionId id,
   }
 }
 
-void get_session(LoopView& loop, const ApiCall& call) {
+void get_session(ClusterLoop& loop, const ApiCall& call) {
   const SessionId id{call.integer("id")};
   with_survey(loop, call, {.sessions = {id}, .wants_details = true},
               [call, id, &replica = loop.replica](const admin::Survey& survey, const admin::Viewer& viewer) {
@@ -205,7 +203,7 @@ void get_session(LoopView& loop, const ApiCall& call) {
 
 // An operator's change in progress. Its outcome is sent as the answer and written to the audit log.
 struct OperatorChange {
-  http_api::Host& host;
+  Host& host;
   ApiCall call;
   std::string operation;
 
@@ -218,7 +216,7 @@ struct OperatorChange {
     call.reply(json);
   }
   // Returns false after refusing the call.
-  [[nodiscard]] bool may_begin(const LoopView& loop) const {
+  [[nodiscard]] bool may_begin(const ClusterLoop& loop) const {
     if (!is_operator(call.caller(), loop.replica.tree())) {
       fail(403, "NoAuth", "This needs the super user, or another login that may write /zookeeper/config.");
       return false;
@@ -231,7 +229,7 @@ struct OperatorChange {
   }
 };
 
-void end_session(http_api::Host& host, LoopView& loop, const ApiCall& call) {
+void end_session(Host& host, ClusterLoop& loop, const ApiCall& call) {
   const SessionId id{call.integer("id")};
   const OperatorChange change{.host = host, .call = call, .operation = "endSession:" + hex_id(raw(id))};
   if (!change.may_begin(loop)) {
@@ -249,13 +247,13 @@ void end_session(http_api::Host& host, LoopView& loop, const ApiCall& call) {
     return;
   }
   loop.cluster.await([&replica, change, id, generation = session->generation,
-                      deadline = after_ms(net::monotonic_now(), commit_ms_max)]() mutable {
+                      deadline = after_ms(change.host.now(), commit_ms_max)]() mutable {
     const tree::Session* present = replica.tree().sessions().find(id);
     if (present == nullptr) {
       change.succeed(JsonWriter().field("id", hex_id(raw(id))));
       return true;
     }
-    if (net::monotonic_now() >= deadline) {
+    if (change.host.now() >= deadline) {
       change.fail(504, "Timeout", "The cluster has not committed the request in time. The session may still end.");
       return true;
     }
@@ -278,7 +276,7 @@ std::string transfer_refusal(const admin::Survey& survey, NodeId leader) {
   return fmt::format("The leader refused: {}.", why.substr(0, why.find(" (R-")));
 }
 
-void transfer_leadership(http_api::Host& host, LoopView& loop, const ApiCall& call) {
+void transfer_leadership(Host& host, ClusterLoop& loop, const ApiCall& call) {
   const NodeId successor = server_parameter(call);
   const OperatorChange change{
       .host = host, .call = call, .operation = fmt::format("transferLeadership:{}", raw(successor))};
@@ -294,14 +292,14 @@ void transfer_leadership(http_api::Host& host, LoopView& loop, const ApiCall& ca
     change.fail(503, "Unavailable", "There is no leader that could hand over.");
     return;
   }
-  const MonoTime deadline = after_ms(
-      net::monotonic_now(), ClusterMonitor::answer_ms_max + (transfer_timeouts_max * loop.config.cluster.election_ms));
+  const MonoTime deadline =
+      after_ms(change.host.now(), Surveyor::answer_ms_max + (transfer_timeouts_max * loop.election_ms));
   const auto is_over = [&core, change, successor, deadline] {
     if (core.leader() == successor) {
       change.succeed(JsonWriter().field("leader", std::to_string(raw(successor))));
       return true;
     }
-    const bool is_late = net::monotonic_now() >= deadline;
+    const bool is_late = change.host.now() >= deadline;
     if (is_late) {
       change.fail(504, "Timeout", fmt::format("Server {} did not take over in time.", raw(successor)));
     }
@@ -350,8 +348,7 @@ std::optional<std::int64_t> error_to_correct(const replica::Replica& replica, co
   return std::nullopt;
 }
 
-void propose_correction(replica::Replica& replica, ClusterMonitor& cluster, const OperatorChange& change,
-                        WallTime since) {
+void propose_correction(replica::Replica& replica, Surveyor& cluster, const OperatorChange& change, WallTime since) {
   const std::optional<std::int64_t> error_ms = error_to_correct(replica, change);
   if (!error_ms) {
     return;
@@ -364,9 +361,9 @@ void propose_correction(replica::Replica& replica, ClusterMonitor& cluster, cons
     return;
   }
   cluster.await([&replica, change, error = *error_ms, before = replica.tree().corrections().all().size(),
-                 deadline = after_ms(net::monotonic_now(), commit_ms_max)] {
+                 deadline = after_ms(change.host.now(), commit_ms_max)] {
     const bool is_done = replica.tree().corrections().all().size() > before;
-    const bool is_late = net::monotonic_now() >= deadline;
+    const bool is_late = change.host.now() >= deadline;
     if (is_done) {
       answer_correction(replica, change, error);
     } else if (is_late) {
@@ -378,7 +375,7 @@ void propose_correction(replica::Replica& replica, ClusterMonitor& cluster, cons
 
 // If the cluster's time is ahead, it jumped forward at some point. This finds the jump, because only the entries after
 // it have wrong times.
-void correct_time(http_api::Host& host, LoopView& loop, const ApiCall& call) {
+void correct_time(Host& host, ClusterLoop& loop, const ApiCall& call) {
   const OperatorChange change{.host = host, .call = call, .operation = "correctTime"};
   const auto error_ms = change.may_begin(loop) ? error_to_correct(loop.replica, change) : std::nullopt;
   if (!error_ms) {
@@ -398,26 +395,54 @@ void correct_time(http_api::Host& host, LoopView& loop, const ApiCall& call) {
     propose_correction(loop.replica, loop.cluster, change, skip != skips.end() ? skip->to : WallTime{});
     return;
   }
-  loop.history.find_step(step,
-                         [&replica = loop.replica, &cluster = loop.cluster, change](std::optional<std::int64_t> since) {
-                           propose_correction(replica, cluster, change, WallTime{since.value_or(0)});
-                         });
+  loop.find_step(step, [&replica = loop.replica, &cluster = loop.cluster, change](std::optional<std::int64_t> since) {
+    propose_correction(replica, cluster, change, WallTime{since.value_or(0)});
+  });
+}
+
+void get_migration(ClusterLoop& loop, const ApiCall& call) {
+  JsonWriter json;
+  if (loop.has_migration) {
+    write_migration_summary(json, loop);
+  } else {
+    json.field("phase", nullptr);
+  }
+  call.reply(json);
+}
+
+// The data that a handler reads. `tree` includes the sessions, the history, and the ACLs that decide what a caller may
+// see.
+enum class LoopSource : std::uint8_t { tree, status };
+
+// Returns a handler that runs `handle` on the main loop. It answers with status 503 if the main loop cannot take the
+// work, or if the work needs the tree and that is incomplete.
+Handler on_main_loop(ClusterHost& server, LoopSource source, std::function<void(ClusterLoop&, const ApiCall&)> handle) {
+  return [&server, source, handle = std::move(handle)](const ApiCall& call) {
+    const auto task = [source, handle, call](ClusterLoop& loop) {
+      if (source == LoopSource::status || require_complete_tree(loop.replica, call)) {
+        handle(loop, call);
+      }
+    };
+    if (!server.post_to_cluster(task)) {
+      call.fail(no_loop);
+    }
+  };
 }
 
 }  // namespace
 
-void add_cluster_routes(http_api::Handlers& routes, AdminRouter& router) {
-  LoopLink& link = router.loop();
-  const auto host = std::ref(router.api_host());
-  routes.emplace("cluster", on_main_loop(link, LoopSource::status, get_cluster));
-  routes.emplace("leader/changes", on_main_loop(link, LoopSource::status, get_leader_changes));
-  routes.emplace("leader/transfer", on_main_loop(link, LoopSource::tree, std::bind_front(transfer_leadership, host)));
-  routes.emplace("sessions", on_main_loop(link, LoopSource::tree, get_sessions));
-  routes.emplace("sessions/ended", on_main_loop(link, LoopSource::tree, get_ended_sessions));
-  routes.emplace("session", on_main_loop(link, LoopSource::tree, get_session));
-  routes.emplace("session/end", on_main_loop(link, LoopSource::tree, std::bind_front(end_session, host)));
-  routes.emplace("time/correct", on_main_loop(link, LoopSource::tree, std::bind_front(correct_time, host)));
-  routes.emplace("traffic", on_main_loop(link, LoopSource::tree, get_traffic));
+void add_cluster_routes(Handlers& routes, Host& host, ClusterHost& server) {
+  const auto with_host = [&host](auto change) { return std::bind_front(change, std::ref(host)); };
+  routes.emplace("cluster", on_main_loop(server, LoopSource::status, get_cluster));
+  routes.emplace("leader/changes", on_main_loop(server, LoopSource::status, get_leader_changes));
+  routes.emplace("leader/transfer", on_main_loop(server, LoopSource::tree, with_host(transfer_leadership)));
+  routes.emplace("sessions", on_main_loop(server, LoopSource::tree, get_sessions));
+  routes.emplace("sessions/ended", on_main_loop(server, LoopSource::tree, get_ended_sessions));
+  routes.emplace("session", on_main_loop(server, LoopSource::tree, get_session));
+  routes.emplace("session/end", on_main_loop(server, LoopSource::tree, with_host(end_session)));
+  routes.emplace("time/correct", on_main_loop(server, LoopSource::tree, with_host(correct_time)));
+  routes.emplace("traffic", on_main_loop(server, LoopSource::tree, get_traffic));
+  routes.emplace("migration", on_main_loop(server, LoopSource::status, get_migration));
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::http_api
