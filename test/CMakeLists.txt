@@ -201,8 +201,8 @@ quorate_process_test(aborts aborts --faulty $<TARGET_FILE:quorate_faulty>)
 quorate_process_test(simulate simulate --canary $<TARGET_FILE:quorate_canary>)
 
 # The calls of subtree_blocking block on a real server, so `./check unit subtree_blocking` runs the commands that use them.
-add_dependencies(subtree_api_tests quorate)
-set_property(TEST process_subtrees process_undo APPEND PROPERTY LABELS module_subtree_api)
+add_dependencies(subtree_blocking_tests quorate)
+set_property(TEST process_subtrees process_undo APPEND PROPERTY LABELS module_subtree_blocking)
 
 # The quick tier (./check) runs these. They need kazoo and a C compiler, but neither a JVM nor ZooKeeper's C library.
 set(quick lab figures challenges commands everyday history golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade
