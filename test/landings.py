@@ -30,7 +30,7 @@ import tempfile
 import time
 import types
 
-from harness import cases, cluster, protocol, segments, servers, takeover, upgrades, waiting, web
+from harness import cases, cluster, parallel, protocol, segments, servers, takeover, upgrades, waiting, web
 from harness.machine import Machine
 
 HERE = pathlib.Path(__file__).resolve().parent / "landings"
@@ -436,10 +436,7 @@ def main():
         with contextlib.ExitStack() as stack:
             make(options, options.make, stack)
         return
-    report = cases.Report(options.only)
-    for sample in sorted(HERE.glob("*.json")):
-        report.run(f"what {sample.stem} left opens", opens, options, sample.stem)
-    report.finish()
+    parallel.run_together(options, [(f"what {sample.stem} left opens", opens, sample.stem) for sample in sorted(HERE.glob("*.json"))])
 
 
 if __name__ == "__main__":
