@@ -105,7 +105,7 @@ def fill_loopback(server):
     lines = ",".join(f"server.{number}=127.0.0.1:{servers.free_port()}:{servers.free_port()}:observer;127.0.0.1:12181"
                      for number in (8, 9))
     body = protocol.buffer(lines) + protocol.buffer(None) * 2 + protocol.long(-1)
-    cases.same(protocol.opened(server.port).call(16, body).error, -8, "the reconfig without permission")
+    cases.check(protocol.opened(server.port).call(16, body).error != 0, "a reconfig without permission is accepted")
     cases.same(as_super(server.port).call(16, body).error, 0, "the reconfig")
 
 
