@@ -190,6 +190,23 @@ RestartCheck::Incumbent MembershipManager::incumbent_of(NodeId id) {
   return incumbent;
 }
 
+std::vector<std::string> MembershipManager::hosts_of(NodeId id) const {
+  std::vector<formats::ServerLine> lines = node_.changes().wanted_members();
+  lines.insert(lines.end(), settings_.listed.begin(), settings_.listed.end());
+  const auto add = [&](const std::string& address) {
+    if (auto line = parse_line(id, address)) {
+      lines.push_back(*std::move(line));
+    }
+  };
+  if (const raft::Member* const member = raft::find_member(current(), id)) {
+    add(member->address);
+  }
+  if (const auto departed = departed_.find(id); departed != departed_.end()) {
+    add(departed->second);
+  }
+  return hosts_in(lines, id);
+}
+
 void MembershipManager::report_connected_levels() {
   std::map<NodeId, std::uint32_t> levels;
   for (const raft::Member& member : current().members) {

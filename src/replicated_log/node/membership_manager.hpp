@@ -137,6 +137,9 @@ class MembershipManager {
   void note_progress() { held_.note(node_.core()); }
   // What RestartCheck needs from the log to tell a restart of this member from a copy of it.
   [[nodiscard]] RestartCheck::Incumbent incumbent_of(NodeId id);
+  // Returns the hosts that the file, the log or a pending change has for this server. Any of them may be the right one,
+  // because either the file or the log lags behind when a server moves (S-309).
+  [[nodiscard]] std::vector<std::string> hosts_of(NodeId id) const;
 
   // Returns the voters on which the cluster depends although other voters' files have dropped them.
   [[nodiscard]] std::vector<NodeId> dropped_voters() const;

@@ -26,8 +26,9 @@ constexpr std::chrono::minutes election_timeout_max{10};
 // Every link uses TLS with one pre-shared key.
 class SecretLinks final : public host::LinkSecurity {
  public:
-  explicit SecretLinks(net::tls::ContextPtr context)
+  SecretLinks(net::tls::ContextPtr context, bool has_secret)
       : rules_{.context = std::move(context),
+               .is_key_public = !has_secret,
                .required_by = "every member",
                .secret_advice = "both members need the same application and secret"} {}
 
@@ -194,7 +195,7 @@ Result<Settings> settings_of(const Options& options) {
                             .is_library = true},
                   .peers = {.node = node_id(options.id),
                             .cluster = cluster,
-                            .security = std::make_shared<SecretLinks>(std::move(*context)),
+                            .security = std::make_shared<SecretLinks>(std::move(*context), !options.secret.empty()),
                             .reconfig_enabled = true,
                             .random = host::true_random,
                             .logger = logger},

@@ -127,8 +127,8 @@ void log_peer_security(const PeerSecurity* security) {
     log_warning("connections between servers are authenticated with SASL, but not encrypted");
   } else {
     log_warning(
-        "connections between servers are neither encrypted nor authenticated: set clusterSecretFile, or restrict "
-        "access to the peer ports");
+        "connections between servers are neither encrypted nor authenticated: servers are recognized by their "
+        "addresses alone. Set clusterSecretFile, or restrict access to the peer ports");
   }
   struct stat status{};
   if (!config.secret_file.empty() && ::stat(config.secret_file.c_str(), &status) == 0 &&

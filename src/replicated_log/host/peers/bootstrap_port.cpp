@@ -10,10 +10,12 @@
 namespace quorate::host {
 
 BootstrapPort::BootstrapPort(const PeerOptions& options, const storage::Identity& identity, Transport& transport)
-    : port_(PeerPortConfig{.self = identity_of(identity),
-                           .origin = {.address = node::listed_address(options.cluster.servers, options.node)},
-                           .logger = options.logger},
-            transport),
+    : port_(
+          PeerPortConfig{.self = identity_of(identity),
+                         .origin = {.address = node::listed_address(options.cluster.servers, options.node)},
+                         .hosts_of = [lines = options.cluster.servers](NodeId id) { return node::hosts_in(lines, id); },
+                         .logger = options.logger},
+          transport),
       listed_(node::listed_ids(options.cluster.servers)),
       report_exchange_(options.cluster.report_exchange),
       incarnation_(identity_of(identity).incarnation) {

@@ -13,6 +13,10 @@ constexpr std::ptrdiff_t pending_links_max = 32;
 // The limit on inbound bootstrap connections is this number plus one for each listed peer.
 constexpr std::size_t stranger_lanes_max = 32;
 
+PeerTable::Process process_of(const formats::Hello& hello) {
+  return {.incarnation = hello.sender.incarnation, .start = hello.sender.start, .birth = hello.origin.birth};
+}
+
 // Checks that a peer's `credential` is valid for the server that the peer claims to be.
 Result<void> check_host(PeerTable& table, NodeId claimed, std::string_view credential,
                         const std::function<bool(const PeerTable::Neighbour&)>& is_valid_for) {
@@ -120,12 +124,22 @@ Result<void> PeerAcceptor::check_credentials(const Link& link, NodeId claimed) c
   });
 }
 
-// Decides whether to accept a hello. If so, closes the sender's older inbound link on the same lane.
-formats::Verdict PeerAcceptor::admit(const formats::Hello& hello) {
+formats::Verdict PeerAcceptor::judge(const formats::Hello& hello) const {
+  node::Acquaintance known = table_.acquaintance(hello.sender.server);
+  known.is_wanted = paxos::holds(wanted_, {.id = hello.sender.server, .incarnation = hello.sender.incarnation});
+  return node::judge_hello(known, hello);
+}
+
+// Decides whether to accept a hello on a trusted link. If so, closes the sender's older inbound link on the same lane.
+formats::Verdict PeerAcceptor::admit(const Link& arrival, const formats::Hello& hello) {
   const NodeId peer = hello.sender.server;
-  node::Acquaintance known = table_.acquaintance(peer);
-  known.is_wanted = paxos::holds(wanted_, {.id = peer, .incarnation = hello.sender.incarnation});
-  formats::Verdict verdict = node::judge_hello(known, hello);
+  if (arrival.trust == PeerTable::Trust::listed_address) {
+    // A link from elsewhere that has passed for this process must not make its own links look outdated.
+    table_.close_if(peer, "the server has connected from its listed address", [&hello](const Link& link) {
+      return link.trust == PeerTable::Trust::listed_process && link.process() == process_of(hello);
+    });
+  }
+  formats::Verdict verdict = judge(hello);
   // The original of a moved directory may have a lower start counter than its copy, and needs to be told why.
   if (verdict == formats::Verdict::welcome || verdict == formats::Verdict::outdated) {
     const formats::Verdict of_directory = table_.check_restart(hello.sender, hello.lane, hello.origin);
@@ -166,6 +180,59 @@ formats::Verdict PeerAcceptor::admit(const formats::Hello& hello) {
   return formats::Verdict::welcome;
 }
 
+void PeerAcceptor::answer(Link& link, formats::Verdict verdict) {
+  formats::encode_hello_answer(link.pipe.outgoing(), formats::HelloAnswer{.feature_level = config_.supported_level,
+                                                                          .sender = config_.self,
+                                                                          .verdict = verdict,
+                                                                          .origin = config_.origin,
+                                                                          .pinned_level = config_.pinned_level});
+}
+
+void PeerAcceptor::warn_of_verdict(const Link& link, const formats::Hello& hello, formats::Verdict verdict) {
+  table_.warn(hello.sender.server, false,
+              fmt::format("server {} at {} was refused: {}. Remote: {}; local: {}", raw(hello.sender.server),
+                          link.address.host(), formats::describe(verdict), formats::describe(hello.sender),
+                          formats::describe(config_.self)));
+}
+
+// Refuses a hello that cannot be trusted, and concludes nothing from it. A sender that would be refused anyway learns
+// why, because a removed server is listed nowhere. Any other is asked to try again, by when this server may have found
+// it at the listed address.
+void PeerAcceptor::turn_away(Link& link, const formats::Hello& hello) {
+  const NodeId id = hello.sender.server;
+  const formats::Verdict verdict = judge(hello);
+  PeerTable::Neighbour* const neighbour = table_.find(id);
+  if (neighbour != nullptr) {
+    dialer_.seek(*neighbour);
+  }
+  if (neighbour != nullptr && neighbour->doubts.has_lasted(peer_handshake_timeout_ms, clock_.now)) {
+    ++stats_.refused;
+    table_.warn(id, false,
+                fmt::format("a machine at {0} claims to be server {1}, and is refused: it does not connect from the "
+                            "address of server {1}, and is not found there. {2}",
+                            link.address.host(), raw(id), unlisted_machine_advice));
+  } else if (verdict != formats::Verdict::welcome) {
+    ++stats_.refused;
+    warn_of_verdict(link, hello, verdict);
+  }
+  answer(link, verdict == formats::Verdict::welcome ? formats::Verdict::contested : verdict);
+  (void)link.pipe.flush();
+  table_.close(link, "it is not known to come from the listed machine");
+}
+
+void PeerAcceptor::review_unknown_ids() {
+  for (auto place = table_.links().begin(); place != table_.links().end();) {
+    Link& link = (place++)->second;  // Advance the iterator first, because the link may be erased.
+    if (link.trust != PeerTable::Trust::unknown_id) {
+      continue;
+    }
+    link.trust = screen_.judge(link, link.peer, link.process(), link.lane);
+    if (link.trust == PeerTable::Trust::none) {
+      table_.close(link, "it is not known to come from the listed machine");
+    }
+  }
+}
+
 bool PeerAcceptor::read_hello(Link& link) {
   const auto greeting = formats::decode_hello(link.pipe.greeting());
   if (greeting && !*greeting) {
@@ -183,12 +250,13 @@ bool PeerAcceptor::read_hello(Link& link) {
     refuse(link, certified.error().message);
     return false;
   }
-  const formats::Verdict verdict = admit(hello);
-  formats::encode_hello_answer(link.pipe.outgoing(), formats::HelloAnswer{.feature_level = config_.supported_level,
-                                                                          .sender = config_.self,
-                                                                          .verdict = verdict,
-                                                                          .origin = config_.origin,
-                                                                          .pinned_level = config_.pinned_level});
+  link.trust = screen_.judge(link, hello.sender.server, process_of(hello), hello.lane);
+  if (link.trust == PeerTable::Trust::none) {
+    turn_away(link, hello);
+    return false;
+  }
+  const formats::Verdict verdict = admit(link, hello);
+  answer(link, verdict);
   if (verdict != formats::Verdict::welcome) {
     ++stats_.refused;
     // Connections of one process often arrive out of order when a partition heals, which deserves no warning.
@@ -198,10 +266,7 @@ bool PeerAcceptor::read_hello(Link& link) {
     if (verdict == formats::Verdict::version) {
       table_.note_incompatible(hello.sender.server, hello.versions);
     } else if (!has_crossed && verdict != formats::Verdict::contested) {
-      table_.warn(hello.sender.server, false,
-                  fmt::format("server {} at {} was refused: {}. Remote: {}; local: {}", raw(hello.sender.server),
-                              link.address.host(), formats::describe(verdict), formats::describe(hello.sender),
-                              formats::describe(config_.self)));
+      warn_of_verdict(link, hello, verdict);
     }
     (void)link.pipe.flush();
     table_.close(link, formats::describe(verdict));

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "replicated_log/host/peers/peer_dialer.hpp"
+#include "replicated_log/host/peers/peer_screen.hpp"
 #include "replicated_log/host/peers/peer_table.hpp"
 
 namespace quorate::host {
@@ -14,8 +16,14 @@ class PeerAcceptor {
   using Link = PeerTable::Link;
 
   PeerAcceptor(const PeerPortConfig& config, const PeerClock& clock, Transport& transport, PeerTable& table,
-               PeerPortStats& stats)
-      : config_(config), clock_(clock), transport_(transport), table_(table), stats_(stats) {}
+               PeerDialer& dialer, PeerPortStats& stats)
+      : config_(config),
+        clock_(clock),
+        transport_(transport),
+        table_(table),
+        dialer_(dialer),
+        stats_(stats),
+        screen_(config, clock, transport, table) {}
 
   // Sets the removed servers whose ids a membership change wants to add again. When such a server connects, the refusal
   // tells it to rejoin with an empty data directory.
@@ -26,19 +34,27 @@ class PeerAcceptor {
   void tick();
   // Answers the peer's hello once it has arrived completely. Returns false if the link was refused and closed.
   [[nodiscard]] bool read_hello(Link& link);
+  // Closes the links that were admitted because their id had no address, if that reason has ended and no other holds.
+  void review_unknown_ids();
   // Closes, counts and logs a link that has not been admitted.
   void refuse(Link& link, std::string_view why);
 
  private:
   void limit_pending_links();
   [[nodiscard]] Result<void> check_credentials(const Link& link, NodeId claimed) const;
-  [[nodiscard]] formats::Verdict admit(const formats::Hello& hello);
+  [[nodiscard]] formats::Verdict judge(const formats::Hello& hello) const;
+  [[nodiscard]] formats::Verdict admit(const Link& arrival, const formats::Hello& hello);
+  void answer(Link& link, formats::Verdict verdict);
+  void turn_away(Link& link, const formats::Hello& hello);
+  void warn_of_verdict(const Link& link, const formats::Hello& hello, formats::Verdict verdict);
 
   const PeerPortConfig& config_;
   const PeerClock& clock_;
   Transport& transport_;
   PeerTable& table_;
+  PeerDialer& dialer_;
   PeerPortStats& stats_;
+  PeerScreen screen_;
   paxos::Seats wanted_;
   bool is_paused_ = false;
 };

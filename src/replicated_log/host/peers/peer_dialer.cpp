@@ -9,6 +9,7 @@ namespace {
 // The connect timeout. It is short because a new attempt is quicker than waiting three seconds for TCP to retry.
 constexpr std::int64_t dial_timeout_ms = 1000;
 constexpr std::int64_t contested_backoff_ms = 100;
+constexpr std::int64_t seek_interval_ms = 500;
 constexpr std::int64_t lookup_timeout_ms = 3000;
 constexpr std::int64_t lookup_reuse_ms = 1000;    // A DNS result is reused for this long.
 
@@ -30,7 +31,7 @@ bool PeerDialer::needs_link(const Neighbour& neighbour, formats::Lane lane) cons
     return false;
   }
   if (lane == formats::Lane::founding) {
-    return !neighbour.waiting.empty();
+    return !neighbour.waiting.empty() || neighbour.doubts.is_recent(clock_.now);
   }
   const bool is_probed = is_probing_ && lane == formats::Lane::control;
   return (is_probed || neighbour.peer.incarnation != paxos::Incarnation{}) &&
@@ -124,6 +125,20 @@ void PeerDialer::redial_now(NodeId peer) {
   } else {
     start_lookup(*neighbour);  // The peer is redialed as soon as the lookup finishes.
   }
+}
+
+// The bootstrap lane serves, because every server answers on it, whether it is a member or not.
+void PeerDialer::seek(Neighbour& neighbour) {
+  neighbour.doubts.note(clock_.now);
+  if (neighbour.peer.host.empty() || clock_.now < std::max(neighbour.next_seek, neighbour.rejected_until)) {
+    return;
+  }
+  neighbour.next_seek = after_ms(clock_.now, seek_interval_ms);
+  if (!net::parse_address(neighbour.peer.host, neighbour.peer.port)) {
+    start_lookup(neighbour);
+  }
+  neighbour.redial[formats::Lane::founding].next = clock_.now;
+  clock_.tick_by(clock_.now);
 }
 
 void PeerDialer::on_lookups_finished() {
@@ -244,6 +259,11 @@ bool PeerDialer::read_answer(Link& link) {
   }
   Neighbour& neighbour = *table_.find(link.peer);
   const formats::HelloAnswer& answer = (*greeting)->value;
+  if (answer.sender.server == link.peer) {
+    neighbour.answerer = {
+        .incarnation = answer.sender.incarnation, .start = answer.sender.start, .birth = answer.origin.birth};
+    neighbour.answers.note(clock_.now);
+  }
   formats::Verdict verdict = node::judge_answer(table_.acquaintance(link.peer), answer, link.peer, link.lane);
   if (verdict == formats::Verdict::welcome) {
     verdict = table_.check_restart(answer.sender, link.lane, answer.origin);
@@ -259,14 +279,23 @@ bool PeerDialer::read_answer(Link& link) {
     link.birth = answer.origin.birth;
     link.pinned_level = answer.pinned_level;
     neighbour.reached = link.address;
+    neighbour.redial[link.lane].put_off = {};
     table_.open(link, (*greeting)->bytes, answer.sender,
                 formats::within_pin(answer.feature_level, answer.pinned_level));
     return true;
   }
   // The peer cannot tell yet whether this server has restarted, or is a second process on a copy of its data directory.
-  // That is normal after a power loss, so retry soon.
+  // Or it has yet to find this server at its listed address. That is normal after a power loss and behind NAT, so retry
+  // soon. The first question is settled when the old links time out, so only the second one can last longer.
   if (verdict == formats::Verdict::contested) {
     Redial& redial = neighbour.redial[link.lane];
+    redial.put_off.note(clock_.now);
+    const std::int64_t patience_ms = config_.silence_timeout_ms(formats::Lane::control) + peer_handshake_timeout_ms;
+    if (answer.verdict == verdict && redial.put_off.has_lasted(patience_ms, clock_.now)) {
+      give_up(link, fmt::format("it does not find this server at the address that it lists for server {}. {}",
+                                raw(config_.self.server), unlisted_machine_advice));
+      return false;
+    }
     table_.close(link, formats::describe(verdict));
     redial.backoff_ms = 0;
     redial.back_off(clock_, contested_backoff_ms);

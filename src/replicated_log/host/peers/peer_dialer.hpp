@@ -30,6 +30,8 @@ class PeerDialer {
   void dial_due(PeerTable::Neighbour& neighbour);
   // Resolves the peer's name again, and redials without waiting for the backoff.
   void redial_now(NodeId peer);
+  // Finds out who answers at the peer's address, because a hello with its id could not be trusted (S-309).
+  void seek(PeerTable::Neighbour& neighbour);
   void on_lookups_finished();
 
   // Handles the end of the TCP connect. Returns true if the link is ready for its hello, and false if it is closed or

@@ -48,12 +48,13 @@ PeerPort::PeerPort(PeerPortConfig config, Transport& transport)
       clock_{.now = transport.now()},
       last_turn_(clock_.now),
       table_(config_, clock_, transport, inbox_),
-      acceptor_(config_, clock_, transport, table_, stats_),
-      dialer_(config_, clock_, transport, table_, stats_) {}
+      dialer_(config_, clock_, transport, table_, stats_),
+      acceptor_(config_, clock_, transport, table_, dialer_, stats_) {}
 
 void PeerPort::set_peers(std::vector<Peer> peers, paxos::Seats removed, MonoTime now) {
   clock_.now = now;
   table_.set_peers(std::move(peers), std::move(removed));
+  acceptor_.review_unknown_ids();
 }
 
 void PeerPort::set_listed(formats::ListedServers listed) {
@@ -150,6 +151,9 @@ bool PeerPort::secure_link(Link& link) {
   const Result<bool> is_done = link.handshake->advance(link.pipe, clock_.now);
   if (is_done && *is_done) {
     link.login = link.handshake->login();
+    if (!link.is_outbound && link.handshake->has_authenticated()) {
+      link.trust = PeerTable::Trust::authenticated;
+    }
     link.handshake.reset();
     begin_greeting(link);
     return true;
@@ -536,7 +540,13 @@ std::string PeerPort::trouble_with(NodeId peer) const {
   if (neighbour == nullptr) {
     return {};
   }
-  return (neighbour->outbound_warning.text.empty() ? neighbour->inbound_warning : neighbour->outbound_warning).text;
+  const std::string& outbound = neighbour->outbound_warning.text;
+  const std::string& inbound = neighbour->inbound_warning.text;
+  // A server that cannot be dialed may be the very one that is being turned away, and only that warning has the remedy.
+  if (!outbound.empty() && !inbound.empty() && neighbour->doubts.has_lasted(peer_handshake_timeout_ms, clock_.now)) {
+    return outbound + "; " + inbound;
+  }
+  return outbound.empty() ? inbound : outbound;
 }
 
 }  // namespace quorate::host

@@ -28,8 +28,8 @@ class PeerPort {
   PeerPort& operator=(const PeerPort&) = delete;
 
   // Sets the known peers, and the removed incarnations, which are refused from now on. A server of this cluster that is
-  // in neither list may connect as a guest, with limited rights (peer_admission.hpp). A later call can make it a
-  // member.
+  // in neither list may connect as a guest, with limited rights (peer_admission.hpp), if PeerScreen trusts its link. A
+  // later call can make it a member.
   void set_peers(std::vector<Peer> peers, paxos::Seats removed, MonoTime now);
   void set_feature_level(std::uint32_t level) { config_.feature_level = level; }
   // Updates the list of servers in this server's configuration file, and sends it to all connected peers.
@@ -165,8 +165,8 @@ class PeerPort {
   PeerInbox inbox_;
   PeerPortStats stats_;
   PeerTable table_;
-  PeerAcceptor acceptor_;
   PeerDialer dialer_;
+  PeerAcceptor acceptor_;
   std::vector<std::uint32_t> batch_;  // The links that read() or flush() is working through.
   formats::EncodedEntries encoded_;  // Caches encoded entries for one loop iteration, so that all peers share the work.
 };

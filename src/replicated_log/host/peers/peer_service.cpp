@@ -99,6 +99,8 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
                          .listed = options_.reconfig_enabled ? formats::ListedServers()
                                                              : node::report_of_lines(options_.cluster.servers, groups_),
                          .line_of = [this](NodeId id) { return node::line_to_report(listed_, id); },
+                         .hosts_of = [this](NodeId id) { return membership_.hosts_of(id); },
+                         .needs_guest = [this](NodeId id) { return !is_led(turn_) || node_.core().leader() == id; },
                          .logger = options_.logger},
           transport),
       founding_(options_, storage.directory(), member_of(cluster)),

@@ -14,6 +14,7 @@ constexpr std::int64_t rejection_backoff_ms = 1000;
 constexpr std::int64_t stable_link_ms = 1000;  // A link that lasted this long is redialed without a backoff.
 constexpr std::int64_t redial_grace_ms = 200;  // A redial to a live peer succeeds within this time.
 constexpr std::int64_t warning_repeat_ms = 60'000;
+constexpr std::int64_t streak_gap_ms = 3 * PeerTable::Redial::backoff_ms_max;
 // A network path may drop large packets but pass small ones, and pings do not detect that. So a link is also closed if
 // TCP leaves sent data unacknowledged for this many election timeouts.
 constexpr std::int64_t unacknowledged_election_timeouts = 3;
@@ -24,6 +25,15 @@ bool is_open_raft_link(const PeerTable::Link& link) {
 }
 
 }  // namespace
+
+void PeerTable::Streak::note(MonoTime now) {
+  first_ = is_recent(now) ? first_ : now;
+  last_ = now;
+}
+
+bool PeerTable::Streak::is_recent(MonoTime now) const {
+  return last_ && now < after_ms(*last_, streak_gap_ms);
+}
 
 void PeerTable::Redial::back_off(PeerClock& clock, std::int64_t backoff_ms_min) {
   backoff_ms = std::clamp(2 * backoff_ms, std::max(first_backoff_ms, backoff_ms_min), backoff_ms_max);
@@ -63,6 +73,7 @@ void PeerTable::set_peer(Neighbour& neighbour, Peer peer) {
   if (has_moved) {
     neighbour.addresses.clear();
     neighbour.reached.reset();
+    neighbour.answers = {};
     // Close pending and bootstrap links to the old address. An answer on them would be taken as proof that the server
     // is at the new address.
     close_if(neighbour.peer.id, "the server's address has changed",

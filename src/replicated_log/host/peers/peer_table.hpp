@@ -26,6 +26,39 @@ class PeerTable {
  public:
   enum class Stage : std::uint8_t { connecting, securing, greeting, open };
 
+  // Why an inbound link is believed to come from the server that its hello names (S-309).
+  enum class Trust : std::uint8_t {
+    none,
+    authenticated,   // The peer has shown a secret, a certificate or a login.
+    listed_address,  // The link comes from an address that is listed for that server.
+    listed_process,  // The same process answers at the listed address, as behind NAT or a proxy.
+    unknown_id,      // No address is listed for that id, so the link cannot pass for a member's.
+  };
+
+  // One start of one data directory, as its greeting describes it.
+  struct Process {
+    paxos::Incarnation incarnation = {};
+    std::uint64_t start = 0;
+    std::uint64_t birth = 0;
+
+    friend bool operator==(const Process&, const Process&) = default;
+  };
+
+  // An event that repeats with every attempt to connect.
+  class Streak {
+   public:
+    void note(MonoTime now);
+    // Whether the last event was so recent that the attempts seem to go on.
+    [[nodiscard]] bool is_recent(MonoTime now) const;
+    [[nodiscard]] bool has_lasted(std::int64_t milliseconds, MonoTime now) const {
+      return is_recent(now) && after_ms(first_, milliseconds) <= *last_;
+    }
+
+   private:
+    MonoTime first_{};
+    std::optional<MonoTime> last_;
+  };
+
   // What a link's socket is waiting for.
   struct IoState {
     bool awaits_read = false;
@@ -47,7 +80,8 @@ class PeerTable {
     std::optional<HostProof> login = {};        // What the handshake has left to check against the hello.
     std::uint64_t connection = 0;               // The dialing server's sequence number for this connection.
     net::Address address = {};
-    MonoTime deadline{};  // The link is closed unless its handshake has finished by this time.
+    Trust trust = Trust::none;  // Only for inbound links.
+    MonoTime deadline{};        // The link is closed unless its handshake has finished by this time.
     // What the other side has said about itself.
     paxos::Incarnation incarnation = {};
     std::uint64_t start = 0;
@@ -65,6 +99,8 @@ class PeerTable {
     std::uint64_t ping_end = 0;  // The offset in the outgoing stream at which the last ping ends.
     IoState io = {};
     RoundTripMeter round_trip = {};
+
+    [[nodiscard]] Process process() const { return {.incarnation = incarnation, .start = start, .birth = birth}; }
   };
 
   // When and how to dial one lane next.
@@ -75,6 +111,7 @@ class PeerTable {
     // The end of a grace period after the outbound link closed. During it, an open inbound link is not enough to report
     // the peer as connected again.
     MonoTime grace_end{};
+    Streak put_off = {};  // The peer's answers that ask us to try again.
 
     static constexpr std::int64_t backoff_ms_max = 1000;
     // Doubles the backoff, to at least `backoff_ms_min`, and schedules the next attempt.
@@ -114,6 +151,10 @@ class PeerTable {
     std::uint64_t start = 0;              // The highest start counter admitted from this member.
     std::uint64_t announced_address = 0;  // The hash of the address that the member's newest process announced.
     node::RestartCheck restart_check;
+    Process answerer;             // Who has last answered at the peer's address, whatever its verdict.
+    Streak answers;               // When that was.
+    Streak doubts;                // The hellos with this id that could not be trusted.
+    MonoTime next_seek{};         // The earliest time at which such a hello makes us dial the peer again.
     paxos::Incarnation stranger;  // Another incarnation that answers at the member's address.
     bool is_connected = false;    // Whether `connected`, rather than `lost`, was reported last.
     bool is_alive = false;        // A link has been open since `gone` was last reported.

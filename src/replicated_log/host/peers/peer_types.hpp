@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -26,6 +27,11 @@ inline constexpr std::int64_t peer_tick_ms = 250;
 inline constexpr std::int64_t peer_handshake_timeout_ms = 3000;  // From the TCP connection to the answered hello.
 inline constexpr std::int64_t peer_pings_per_timeout = 4;
 
+// Ends the log lines of both sides when a connection is refused under S-309.
+inline constexpr std::string_view unlisted_machine_advice =
+    "If that is the right machine, correct its address in every server's list, let the others reach it there, or give "
+    "all servers a cluster secret";
+
 using node::Peer;
 
 struct PeerPortConfig {
@@ -43,6 +49,11 @@ struct PeerPortConfig {
   formats::ListedServers listed = {};  // The servers in our configuration file, which are reported to every peer.
   // Optional. Returns the value of a server's line in our configuration file, or an empty string if there is none.
   std::function<std::string(NodeId)> line_of = {};
+  // Optional. Returns every host at which the server is listed, besides or including the one that is dialed (S-309).
+  std::function<std::vector<std::string>(NodeId)> hosts_of = {};
+  // Optional. Returns false if this server has a leader other than the given one. It then has nothing to learn from a
+  // server that is listed nowhere.
+  std::function<bool(NodeId)> needs_guest = {};
   Logger logger = {};
 
   // Returns how long a link may be silent before it is closed (F-110). Lanes other than the control lane get more time,

@@ -81,6 +81,8 @@ class Handshake {
   // Returns whether another thread is computing the next message. If so, call advance() again at next_attempt().
   [[nodiscard]] virtual bool is_computing() const { return false; }
   [[nodiscard]] virtual MonoTime next_attempt(MonoTime now) const = 0;
+  // After an inbound handshake, returns whether the peer has shown a secret, a trusted certificate or a login.
+  [[nodiscard]] virtual bool has_authenticated() const = 0;
   // After an inbound handshake, returns the peer's login if the caller must check it against the peer's host.
   [[nodiscard]] virtual std::optional<HostProof> login() const { return std::nullopt; }
 };

@@ -84,9 +84,11 @@ Result<bool> TlsHandshake::advance_tls(net::Stream& stream) {
   if (!*is_done) {
     return false;
   }
-  if (!rules_.has_certificates && !net::tls::established(stream).pre_shared_key) {
+  const net::tls::Established facts = net::tls::established(stream);
+  if (!rules_.has_certificates && !facts.pre_shared_key) {
     return failure(ErrorCode::refused, "it does not have the cluster secret");
   }
+  has_tls_proof_ = rules_.has_certificates ? facts.subject.has_value() : !rules_.is_key_public;
   // As in ZooKeeper, the certificate may name the host or the address that the host resolves to.
   if (rules_.verifies_host && !is_inbound() && !net::tls::peer_matches_host(stream, host_) &&
       !net::tls::peer_matches_host(stream, address_)) {

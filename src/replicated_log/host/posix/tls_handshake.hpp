@@ -19,6 +19,7 @@ struct TlsRules {
   bool allows_plaintext = false;  // Inbound connections may be plaintext.
   bool has_certificates = false;  // If false, the other side must have the pre-shared key.
   bool verifies_host = false;     // On outbound connections, the certificate must match the host.
+  bool is_key_public = false;     // Anybody can derive the pre-shared key, so having it proves nothing.
   // Static texts for error messages: the setting that requires TLS, and advice for a wrong cluster secret.
   std::string_view required_by;
   std::string_view secret_advice;
@@ -32,6 +33,7 @@ class TlsHandshake : public Handshake {
   TlsHandshake(TlsRules rules, std::string host, const net::Address& address);
 
   Result<bool> advance(PeerLink& link, MonoTime now) final;
+  [[nodiscard]] bool has_authenticated() const final { return has_tls_proof_ || is_logging_in(); }
   [[nodiscard]] bool is_waiting() const final { return ticket_.is_waiting; }
   [[nodiscard]] MonoTime next_attempt(MonoTime now) const final {
     return is_waiting() ? net::tls::HandshakeLimit::next_turn(now) : after_ms(now, 1);
@@ -60,6 +62,7 @@ class TlsHandshake : public Handshake {
   std::string host_;
   std::string address_;
   Step step_ = Step::opening;
+  bool has_tls_proof_ = false;  // The other side has shown a secret key or a trusted certificate.
   net::tls::HandshakeLimit::Ticket ticket_;
 };
 

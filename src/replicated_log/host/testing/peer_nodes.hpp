@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -27,8 +28,8 @@ namespace quorate::host::testing {
 
 inline constexpr paxos::ClusterId our_cluster{.high = 1, .low = 1};
 
-inline net::Listener any_listener(std::uint16_t port = 0) {
-  return std::move(*net::Listener::open(*net::parse_address("127.0.0.1", port), 64));
+inline net::Listener any_listener(std::uint16_t port = 0, std::string_view host = "127.0.0.1") {
+  return std::move(*net::Listener::open(*net::parse_address(host, port), 64));
 }
 
 inline formats::PeerIdentity identity_of(std::uint32_t id, std::uint64_t start = 1) {
@@ -39,10 +40,12 @@ class PeerNode {
  public:
   explicit PeerNode(formats::PeerIdentity self, std::uint16_t port = 0)
       : PeerNode(PeerPortConfig{.self = self}, port) {}
-  explicit PeerNode(PeerPortConfig config, std::uint16_t port = 0, net::NameLookup::Resolve resolve = net::resolve)
-      : self_(config.self) {
+  // Whichever `host` the node listens on, its connections come from 127.0.0.1.
+  explicit PeerNode(PeerPortConfig config, std::uint16_t port = 0, net::NameLookup::Resolve resolve = net::resolve,
+                    std::string host = "127.0.0.1")
+      : self_(config.self), host_(std::move(host)) {
     std::vector<net::Listener> listeners;
-    listeners.push_back(any_listener(port));
+    listeners.push_back(any_listener(port, host_));
     address_port_ = listeners.front().address().port();
     transport_ = std::make_unique<SocketTransport>(poller_, std::move(listeners), nullptr, std::move(resolve));
     port_ = std::make_unique<PeerPort>(std::move(config), *transport_);
@@ -53,7 +56,7 @@ class PeerNode {
   [[nodiscard]] PeerPort& port() { return *port_; }
   // As the others list this server.
   [[nodiscard]] Peer as_peer() const {
-    return {.id = self_.server, .incarnation = self_.incarnation, .host = "127.0.0.1", .port = address_port_};
+    return {.id = self_.server, .incarnation = self_.incarnation, .host = host_, .port = address_port_};
   }
 
   // The clock of this server, ahead of the real one by what the test let pass.
@@ -105,6 +108,7 @@ class PeerNode {
   }
 
   formats::PeerIdentity self_;
+  std::string host_;
   net::Poller poller_;
   std::uint16_t address_port_ = 0;
   std::unique_ptr<SocketTransport> transport_;

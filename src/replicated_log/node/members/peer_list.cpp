@@ -70,6 +70,18 @@ std::vector<Peer> listed_peers(ServerLines listed, NodeId self) {
   return peers;
 }
 
+std::vector<std::string> hosts_in(ServerLines lines, NodeId id) {
+  std::vector<std::string> hosts;
+  for (const formats::ServerLine& line : lines) {
+    for (const formats::ServerAddress& address : line.addresses) {
+      if (node_id(line.id) == id) {
+        hosts.push_back(address.host);
+      }
+    }
+  }
+  return hosts;
+}
+
 PeerList peers_of(const raft::Configuration& configuration, const Served& served, ServerLines listed, NodeId self) {
   PeerList list;
   for (const raft::Member& member : configuration.members) {

@@ -31,6 +31,9 @@ struct Peer {
 // Returns all listed servers except `self`, as non-members.
 [[nodiscard]] std::vector<Peer> listed_peers(ServerLines listed, NodeId self);
 
+// Returns the hosts of all addresses in the lines with this id. `lines` may have any order, and may repeat an id.
+[[nodiscard]] std::vector<std::string> hosts_in(ServerLines lines, NodeId id);
+
 struct PeerList {
   std::vector<Peer> peers;
   paxos::Seats removed;  // Incarnations that are never accepted again.
