@@ -321,11 +321,13 @@ int run_import(const ConfigArguments& arguments, server::ImportOptions options) 
 struct ExportArguments {
   storage::Paths from;
   std::string to;
+  bool drops_protection = false;
 };
 
 int run_export(const ExportArguments& arguments) {
   storage::PosixDisk disk;
-  const Result<std::string> summary = server::export_for_zookeeper(disk, spelled_alike(arguments.from), arguments.to);
+  const Result<std::string> summary =
+      server::export_for_zookeeper(disk, spelled_alike(arguments.from), arguments.to, arguments.drops_protection);
   if (!summary) {
     return fail_command("export", summary.error());
   }
@@ -470,6 +472,8 @@ void add_export(CLI::App& app, int& exit_code) {
       ->required();
   command->add_option("--log-dir", arguments->from.log, "Quorate's log directory, if separate (dataLogDir)")
       ->type_name("DIR");
+  command->add_flag("--drop-protection", arguments->drops_protection,
+                    "Export even if ZooKeeper will admit clients that grants or revocations keep out");
   command->callback([arguments, &exit_code] { exit_code = run_export(*arguments); });
 }
 

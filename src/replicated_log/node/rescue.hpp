@@ -19,8 +19,10 @@ struct NewCluster {
   WallTime time{};    // When it is created. Its zxids or indexes are derived from this.
 };
 
-// Stores the node's state under this header.
-using WriteFirstSnapshot = std::function<Result<void>(Node& node, const formats::SnapshotHeader& header)>;
+// Stores the node's state under this header. `additions` is a digest of what the application has added to the result of
+// the log, or 0 if that is nothing.
+using WriteFirstSnapshot =
+    std::function<Result<void>(Node& node, const formats::SnapshotHeader& header, std::uint64_t additions)>;
 
 // These two prepare the replay. They return the settings of a temporary server, the rescuer, and rewrite the log's
 // configurations to make the rescuer the only voter.

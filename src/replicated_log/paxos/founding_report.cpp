@@ -55,7 +55,7 @@ std::string reason(const Report& report) {
              text(report.other) + "; start that server and a majority of the voters";
     case Objection::different_backups:
       return "the listed servers hold different backups (see server " + text(report.other) +
-             "); only one of them can be used";
+             "), or have added different later changes to one backup; only one of them can be used";
     case Objection::unrelated_cluster:
       return "server " + text(report.other) +
              " belongs to a running cluster that started from a different backup or from other data; only one of the "

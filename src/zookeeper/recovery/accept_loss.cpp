@@ -9,14 +9,14 @@
 #include "replicated_log/formats/entry/configuration.hpp"
 #include "replicated_log/host/common/split_risk.hpp"
 #include "replicated_log/host/disk/loss_files.hpp"
+#include "replicated_log/host/startup/directory_report.hpp"
 #include "replicated_log/host/startup/open_data.hpp"
 #include "replicated_log/host/startup/restored_directory.hpp"
 #include "replicated_log/storage/directory/acceptance.hpp"
 #include "replicated_log/storage/opening/explain.hpp"
 #include "replicated_log/storage/opening/log_cut.hpp"
 #include "replicated_log/storage/opening/loss_review.hpp"
-#include "zookeeper/recovery/rule_commands.hpp"
-#include "zookeeper/recovery/rule_log.hpp"
+#include "zookeeper/recovery/carried_rules.hpp"
 #include "zookeeper/recovery/saved_state.hpp"
 #include "zookeeper/replica/survivor.hpp"
 #include "zookeeper/wire/disk/content_format.hpp"
@@ -162,9 +162,12 @@ Result<storage::RepairReport> accept_loss(const Environment& environment, const 
   SavedState state = state_of_directory(directory, recovery, std::move(tree));
   report.text += describe_longer_journal(directory, state.end);
   replica::Survivor survivor(std::move(state.restored), Prng(0));
-  report.text +=
-      describe_kept_state(survivor, state.end.zxid) +
-      describe_lost_rules(read_journal_rules(environment.disk, paths), survivor.tree().access(), state.end.zxid);
+  const Result<CarriedRules> carried =
+      carry_restrictions(survivor, state.end, {read_journal_rules(environment.disk, paths)});
+  if (!carried) {
+    return std::unexpected(carried.error());
+  }
+  report.text += describe_kept_state(survivor) + carried->text;
   Result<void> done = survivor.check_owned();
   if (done && act) {
     done = storage::write_acceptance(directory, *loss, environment.now());
@@ -174,6 +177,18 @@ Result<storage::RepairReport> accept_loss(const Environment& environment, const 
     report.text += storage::explain_acceptance(directory) + "\n";
   }
   return done ? Result<storage::RepairReport>(std::move(report)) : std::unexpected(done.error());
+}
+
+Result<void> rescue_after_loss(storage::Disk& disk, const std::string& data_path, replica::Restored restored, Prng prng,
+                               const node::NewCluster& cluster, const node::WriteFirstSnapshot& write) {
+  const paxos::ClusterId source{.high = restored.header.cluster_high, .low = restored.header.cluster_low};
+  const formats::DataEnd end = host::end_of(source.high, restored.log, restored.header.zxid_base);
+  const auto carry = [&](replica::Survivor& survivor) -> Result<std::uint64_t> {
+    const Result<CarriedRules> carried =
+        carry_restrictions(survivor, end, {read_journal_rules(disk, data_path + "/history", source)});
+    return carried ? Result<std::uint64_t>(carried->digest) : std::unexpected(carried.error());
+  };
+  return replica::rescue_after_loss(std::move(restored), prng, cluster, write, carry);
 }
 
 Result<storage::RepairReport> withdraw_acceptance(const Environment& environment, const storage::Paths& paths) {

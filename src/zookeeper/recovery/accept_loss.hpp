@@ -1,8 +1,11 @@
 #pragma once
 
+#include <string>
+
 #include "replicated_log/storage/damage/repair.hpp"
 #include "support/base/result.hpp"
 #include "zookeeper/recovery/environment.hpp"
+#include "zookeeper/replica/survivor.hpp"
 
 namespace quorate::recovery {
 
@@ -10,6 +13,11 @@ namespace quorate::recovery {
 // only records the decision in a file, so the server may be running. If `act` is false, it only returns the plan.
 // Errors: read errors; refused if no loss is recorded, or if going on could leave two clusters.
 Result<storage::RepairReport> accept_loss(const Environment& environment, const storage::Paths& paths, bool act);
+
+// The server acts on the acceptance with this. It is replica::rescue_after_loss() with the restrictions that the
+// journal in `data_path` shows.
+Result<void> rescue_after_loss(storage::Disk& disk, const std::string& data_path, replica::Restored restored, Prng prng,
+                               const node::NewCluster& cluster, const node::WriteFirstSnapshot& write);
 
 // `quorate repair --withdraw` takes a pending acceptance back. Errors: disk errors; refused if none is pending.
 Result<storage::RepairReport> withdraw_acceptance(const Environment& environment, const storage::Paths& paths);

@@ -39,7 +39,7 @@ std::string describe_rules_of(const GivenUp& lost) {
   return text +
          (is_exact
               ? " These changes of access rules go with them. Repeat them in this order as an operator, as soon as "
-                "the cluster serves:"
+                "the cluster serves, unless a command has carried them over:"
               : " These changes of access rules in that data take access away. As soon as the cluster serves, "
                 "repeat those that are missing and still apply:") +
          list_commands(steps);
@@ -177,7 +177,8 @@ std::string describe_loss(const ServerReports& reports, const Step& step, const 
     loss = fmt::format("All sessions, and any write after {}, including changes of access rules. {}",
                        describe_end(step.source->end), describe_later_writes(reports, step, *step.source, call));
     loss +=
-        " Known locks stay for their session timeouts. A lost write may have granted another, so keep clients that "
+        " The command carries over the restrictions that it finds on its own host, and names them. Known locks stay "
+        "for their session timeouts. A lost write may have granted another, so keep clients that "
         "rely on locks away for maxSessionTimeout after the old cluster has stopped serving.";
   }
   if (const std::string lost = describe_given_up(given_up_by(reports, step)); !lost.empty()) {

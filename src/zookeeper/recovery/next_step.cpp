@@ -467,7 +467,9 @@ Step Diagnosis::go_on(const std::optional<Source>& source) const {
   if (voters.empty() || !source) {
     return {.kind = voters.empty() ? Kind::add_voter : Kind::name_backup, .servers = step.servers};
   }
-  step.target = has_id(voters, source->server) ? source->server : voters.front();
+  // A restore carries over the restrictions that it finds on its own host, so it runs beside the longest journal.
+  const auto reach = [&](NodeId id) { return std::max(report_at(reports_, id).journal.last_zxid, source->end.zxid); };
+  step.target = has_id(voters, source->server) ? source->server : std::ranges::max(voters, {}, reach);
   step.witnesses = find_witnesses(*source);
   step.fenced = find_gone_quorum();
   // Members that run together can do all of it by themselves.
@@ -546,8 +548,11 @@ Step next_step(const ServerReports& reports, const Statements& said) {
   Statements meant = said;
   // While the old cluster serves, the operator is asked to choose instead.
   if (said.kept == NodeId{} && std::ranges::count(reports, State::serving, &ServerReport::state) == 0) {
-    const auto restored = std::ranges::find_if(reports, is_set_back_on_purpose);
-    meant.kept = restored == reports.end() ? NodeId{} : restored->server;
+    // The restore that has replaced the newest data has carried over the most restrictions.
+    const auto restored = std::ranges::max_element(reports, {}, [](const ServerReport& report) {
+      return std::pair(is_set_back_on_purpose(report), report.aside ? report.aside->zxid : 0);
+    });
+    meant.kept = restored != reports.end() && is_set_back_on_purpose(*restored) ? restored->server : NodeId{};
   }
   return Diagnosis(reports, meant).first_step();
 }

@@ -11,6 +11,7 @@
 #include "replicated_log/storage/opening/decide.hpp"
 #include "replicated_log/storage/opening/explain.hpp"
 #include "replicated_log/storage/opening/loss_review.hpp"
+#include "zookeeper/recovery/carried_rules.hpp"
 #include "zookeeper/recovery/report_text.hpp"
 #include "zookeeper/recovery/rule_commands.hpp"
 #include "zookeeper/recovery/rule_log.hpp"
@@ -22,9 +23,15 @@ namespace {
 
 constexpr const char* finished_text =
     "an earlier run was interrupted after it had written the new data. That run is now complete, and nothing else was "
-    "done\naccess: changes of rules that came after this data are lost; check quorate access list\n"
+    "done\naccess: later changes of rules are lost, except for the restrictions that this server's files have shown; "
+    "check "
+    "quorate access list\n"
     "clients: lost writes may have granted locks. Once the old cluster has stopped serving, keep clients away for its "
     "maxSessionTimeout\n";
+
+constexpr const char* only_source_text =
+    "other servers: one whose files show other restrictions, or none, forms no cluster with this one if you restore it "
+    "too. Run quorate repair --set-aside on it instead\n";
 
 std::string describe_closed(std::size_t sessions) {
   return fmt::format("closed: {} sessions; their clients must create new sessions\n", sessions);
@@ -127,6 +134,7 @@ Result<void> add_journal(const Environment& environment, SavedState& state, cons
 // A surviving directory, and the parts of the report on it.
 struct Remains {
   SavedState state;
+  std::vector<KnownRules> known;
   NodeId node{};
   Index committed{};
   std::string files;
@@ -135,6 +143,7 @@ struct Remains {
 };
 
 Result<Remains> read_remains(const Environment& environment, const RescueOptions& options) {
+  std::vector<KnownRules> known = read_known_rules(environment, options.to.paths);
   Result<storage::DataDirectory> directory = open_source(environment.disk, options);
   tree::Tree tree = tree::Tree::for_loading();
   Result<storage::Inspection> inspection =
@@ -160,9 +169,9 @@ Result<Remains> read_remains(const Environment& environment, const RescueOptions
   }
   const formats::DataEnd end = state.end;
   const std::string history = options.journal.empty() ? options.from.data + "/history" : options.journal;
-  state.rules = read_journal_rules(environment.disk, history, state.backup.source);
-  merge_rules(state.rules, read_journal_rules(environment.disk, options.to.paths));
+  known.push_back(read_journal_rules(environment.disk, history, state.backup.source));
   return Remains{.state = std::move(state),
+                 .known = std::move(known),
                  .node = node,
                  .committed = end.term == Term{} ? end.index : std::min(committed, end.index),
                  .files = std::move(files),
@@ -178,12 +187,15 @@ struct Written {
 };
 
 // Ends the sessions, because a lost entry may have given their locks to others. Without a target, nothing is written.
-Result<Written> go_on(const Environment& environment, SavedState& state, Target* target, NodeId node) {
+Result<Written> go_on(const Environment& environment, SavedState& state, const std::vector<KnownRules>& known,
+                      Target* target, NodeId node) {
   replica::Survivor survivor(std::move(state.restored), Prng(environment.random()));
   const Result<std::size_t> sessions = survivor.end_sessions();
-  Result<void> done = sessions ? Result<void>() : std::unexpected(sessions.error());
+  const Result<CarriedRules> carried =
+      sessions ? carry_restrictions(survivor, state.end, known) : std::unexpected(sessions.error());
+  Result<void> done = carried ? Result<void>() : std::unexpected(carried.error());
   if (target != nullptr && done) {
-    done = target->write(survivor, state.backup, state.end, node);
+    done = target->write(survivor, host::with_additions(state.backup, carried->digest), state.end, node);
   } else if (target != nullptr) {
     target->abandon();
   }
@@ -193,8 +205,8 @@ Result<Written> go_on(const Environment& environment, SavedState& state, Target*
   return Written{.znodes = survivor.tree().znode_count(),
                  .sessions = *sessions,
                  .time = survivor.tree().last_cluster_time(),
-                 .other_state = describe_kept_state(survivor, state.end.zxid) + state.warnings +
-                                describe_lost_rules(state.rules, survivor.tree().access(), state.end.zxid)};
+                 .other_state = describe_kept_state(survivor) + state.warnings + carried->text +
+                                (carried->digest == 0 ? "" : only_source_text)};
 }
 
 // The report of a rescue. `repair` has its own words for the first part.
@@ -218,7 +230,8 @@ Result<RescueText> rescue_into(const Environment& environment, const RescueOptio
     return std::unexpected(remains.error());
   }
   const NodeId node = options.node.value_or(remains->node);
-  const Result<Written> written = go_on(environment, remains->state, options.act ? &target : nullptr, node);
+  const Result<Written> written =
+      go_on(environment, remains->state, remains->known, options.act ? &target : nullptr, node);
   if (!written) {
     return std::unexpected(written.error());
   }
@@ -262,6 +275,8 @@ Result<std::string> restore(const Environment& environment, const RestoreOptions
   if (const Result<bool> is_finished = target.claim(); !is_finished || *is_finished) {
     return is_finished ? Result<std::string>(finished_text) : std::unexpected(is_finished.error());
   }
+  // This comes first, so that the old data and the backup are never in memory together.
+  std::vector<KnownRules> known = read_known_rules(environment, options.to.paths);
   Result<SavedState> state = options.read_backup();
   if (!state) {
     target.abandon();
@@ -280,11 +295,10 @@ Result<std::string> restore(const Environment& environment, const RestoreOptions
   const std::string& path = options.to.paths.data;
   const formats::DataEnd longest = with_journal(
       state->end, read_folder_reach(environment.disk, path + "/history", state->backup.source, state->end.zxid));
-  state->rules = read_journal_rules(environment.disk, options.point ? options.point->journal : path + "/history",
-                                    state->backup.source);
-  merge_rules(state->rules, read_journal_rules(environment.disk, options.to.paths));
+  known.push_back(read_journal_rules(environment.disk, options.point ? options.point->journal : path + "/history",
+                                     state->backup.source));
   options.on_step("writing the data directory");
-  const Result<Written> written = go_on(environment, *state, &target, options.node);
+  const Result<Written> written = go_on(environment, *state, known, &target, options.node);
   if (!written) {
     return std::unexpected(written.error());
   }
@@ -334,13 +348,17 @@ Result<storage::RepairReport> set_aside(const Environment& environment, const st
   if (!disk.exists(paths.data).value_or(true)) {
     return failure(ErrorCode::not_found, paths.data + " does not exist");
   }
+  formats::RuleLog rules = read_journal_rules(disk, paths).log;
+  if (rules.through == 0) {  // Restored data has no journal. What it has carried over is in that of the old data.
+    rules = read_journal_rules(disk, storage::set_aside_paths(directory.paths())).log;
+  }
   storage::RepairReport report{
       .done = act,
       .quarantine = aside,
       .text =
           fmt::format("set aside: any data of this server goes to {}, and nothing is deleted. The server then joins a "
                       "cluster empty, or votes for a restored one. Do this only if quorate doctor advises it\n{}",
-                      aside, describe_latest_restrictions(read_journal_rules(disk, paths)))};
+                      aside, describe_latest_restrictions(rules))};
   if (const auto claimed = act ? directory.claim() : Result<void>(); !claimed) {
     return std::unexpected(claimed.error());
   }

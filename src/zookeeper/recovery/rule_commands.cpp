@@ -135,9 +135,8 @@ std::string describe_lost_rules(const formats::RuleLog& log, const tree::AccessT
       lost, [zxid](const formats::RuleStep& step) { return step.zxid <= zxid && !takes_access_away(change_in(step)); });
   std::string text;
   if (!lost.empty()) {
-    text =
-        fmt::format("warning: at least these later changes of rules are lost. Repeat them before clients connect:{}\n",
-                    list_commands(lost));
+    text = fmt::format("warning: at least these later changes of rules are lost. Repeat those that still apply:{}\n",
+                       list_commands(lost));
   }
   if (log.after > zxid) {
     text +=

@@ -4,14 +4,20 @@
 #include <iterator>
 #include <map>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "replicated_log/host/disk/loss_files.hpp"
+#include "replicated_log/host/startup/abort_record.hpp"
+#include "replicated_log/host/startup/directory_report.hpp"
+#include "replicated_log/storage/directory/set_aside.hpp"
 #include "zookeeper/journal/journal.hpp"
 #include "zookeeper/recovery/journal_rules.hpp"
 #include "zookeeper/recovery/saved_state.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/tree/common/change_sink.hpp"
 #include "zookeeper/wire/disk/content_format.hpp"
+#include "zookeeper/wire/disk/snapshot_items.hpp"
 #include "zookeeper/wire/entry/command.hpp"
 #include "zookeeper/wire/zookeeper/access_requests.hpp"
 
@@ -52,8 +58,7 @@ bool requests_rule_change(const raft::Entry& entry) {
 
 // Returns the range of the entries after the snapshot, with the changes that `known` may lack.
 formats::RuleLog read_logged_rules(const Environment& environment, storage::DataDirectory& directory,
-                                   const formats::RuleLog& known) {
-  Result<storage::Recovery> recovery = storage::recover(directory, {}, environment.executor);
+                                   Result<storage::Recovery> recovery, const formats::RuleLog& known) {
   if (!recovery) {
     return {};
   }
@@ -79,6 +84,53 @@ formats::RuleLog read_logged_rules(const Environment& environment, storage::Data
                                  &collector);
   found.steps = collector.take();
   return found;
+}
+
+KnownRules read_directory_rules(const Environment& environment, const storage::Paths& paths, bool is_set_aside) {
+  KnownRules known = read_journal_rules(environment.disk, paths);
+  known.is_set_aside = is_set_aside;
+  storage::DataDirectory directory(wire::content_format, environment.disk, paths);
+  if (!directory.read_or_infer_identity(NodeId{}).value_or(false)) {
+    return known;
+  }
+  WallTime snapshot_time{};
+  const auto note = [&](const tree::SnapshotItem& item) {
+    if (const auto* rule = std::get_if<tree::AccessRule>(&item)) {
+      (void)known.snapshot_rules.replay({.rule = *rule});  // The rules of one snapshot fit into a table.
+    } else if (const auto* state = std::get_if<tree::StateImage>(&item)) {
+      snapshot_time = state->last_time;
+    }
+    return Result<void>();
+  };
+  const auto reset = [&] {
+    known.snapshot_rules = {};
+    snapshot_time = {};
+  };
+  Result<storage::Recovery> recovery =
+      storage::recover(directory, wire::sink_of({.reset = reset, .item = note}), environment.executor);
+  if (!recovery) {
+    return known;
+  }
+  const storage::Identity& identity = directory.identity();
+  raft::Recovered& log = recovery->log.recovered;
+  const Zxid base = recovery->header ? recovery->header->zxid_base : Zxid{};
+  if (recovery->header) {
+    log.time = snapshot_time;
+    known.snapshot_includes.push_back(
+        {.cluster = identity.cluster_high, .zxid = static_cast<std::uint64_t>(raw(base)) + raw(log.snapshot.index)});
+    const auto origin = host::read_origin(environment.disk, paths.data).value_or(std::nullopt);
+    if (origin && origin->incarnation == identity.incarnation_high) {
+      known.snapshot_includes.push_back(origin->end);
+    }
+  }
+  const formats::DataEnd end = host::end_of(identity.cluster_high, log, base);
+  known.time_ms = std::max(known.time_ms, end.time_ms);
+  // A log that has aborted its server could abort this command too, and may have been set aside for that reason.
+  if (!log.entries.empty() && !is_set_aside && !host::read_abort_record(environment.disk, paths.data)) {
+    merge_rules(known.log, read_logged_rules(environment, directory, std::move(recovery), known.log));
+  }
+  known.log.through = std::max(known.log.through, end.zxid);
+  return known;
 }
 
 std::size_t bytes_of_steps(const std::vector<formats::RuleStep>& steps) {
@@ -114,15 +166,17 @@ formats::RuleLog rule_log_of(const history::RuleChanges& found, std::uint64_t th
   return log;
 }
 
-formats::RuleLog read_journal_rules(storage::Disk& disk, const std::string& folder, paxos::ClusterId cluster) {
+KnownRules read_journal_rules(storage::Disk& disk, const std::string& folder, paxos::ClusterId cluster) {
   journal::Journal journal(disk, {.directory = folder, .cluster_high = cluster.high, .cluster_low = cluster.low});
   (void)journal.load_index(0);
-  const history::Range all{.through = journal.end().value_or(wire::JournalSpan{}).last};
-  return rule_log_of(read_rules(journal, all).value_or(history::RuleChanges{.unknown = {all}}),
-                     static_cast<std::uint64_t>(all.through));
+  const wire::JournalSpan end = journal.end().value_or(wire::JournalSpan{});
+  const history::Range all{.through = end.last};
+  return {.log = rule_log_of(read_rules(journal, all).value_or(history::RuleChanges{.unknown = {all}}),
+                             static_cast<std::uint64_t>(all.through)),
+          .time_ms = static_cast<std::uint64_t>(end.last_time)};
 }
 
-formats::RuleLog read_journal_rules(storage::Disk& disk, const storage::Paths& paths) {
+KnownRules read_journal_rules(storage::Disk& disk, const storage::Paths& paths) {
   storage::DataDirectory directory(wire::content_format, disk, paths);
   if (!directory.read_or_infer_identity(NodeId{}).value_or(false)) {
     return {};
@@ -132,16 +186,23 @@ formats::RuleLog read_journal_rules(storage::Disk& disk, const storage::Paths& p
                             {.high = identity.cluster_high, .low = identity.cluster_low});
 }
 
+std::vector<KnownRules> read_known_rules(const Environment& environment, const storage::Paths& paths) {
+  const storage::DataDirectory directory(wire::content_format, environment.disk, paths);
+  return {read_directory_rules(environment, storage::set_aside_paths(directory.paths()), /*is_set_aside=*/true),
+          read_directory_rules(environment, directory.paths(), /*is_set_aside=*/false)};
+}
+
 formats::RuleLog read_rules_of(const Environment& environment, const formats::ServerReport& report) {
   const storage::Paths paths{.data = report.data_path, .log = report.log_path};
-  formats::RuleLog rules = read_journal_rules(environment.disk, paths);
+  formats::RuleLog rules = read_journal_rules(environment.disk, paths).log;
   storage::DataDirectory directory(wire::content_format, environment.disk, paths);
   if (report.is_running()) {
     // Its journal follows within a second, unless it keeps none.
     rules.through = rules.through == 0 ? 0 : std::max(rules.through, report.end.zxid);
   } else if (report.abort.count == 0 && !report.is_restored() &&
              directory.read_or_infer_identity(NodeId{}).value_or(false)) {
-    merge_rules(rules, read_logged_rules(environment, directory, rules));
+    merge_rules(
+        rules, read_logged_rules(environment, directory, storage::recover(directory, {}, environment.executor), rules));
   }
   fit_into_report(rules);
   return rules;

@@ -11,7 +11,6 @@
 #include "replicated_log/storage/opening/loss_review.hpp"
 #include "support/base/checksum.hpp"
 #include "support/base/display/shell_word.hpp"
-#include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/wire/disk/content_format.hpp"
 #include "zookeeper/wire/disk/snapshot_items.hpp"
 
@@ -159,14 +158,8 @@ std::string describe_longer_journal(const storage::DataDirectory& directory, con
       paths.log == paths.data ? "" : " --log-dir " + shell_word(paths.log));
 }
 
-std::string describe_kept_state(replica::Survivor& survivor, std::uint64_t zxid) {
-  return describe_locks(survivor) +
-         fmt::format(
-             "access: {} rules of quorate access are kept. Grants, closed paths, operators and revocations that came "
-             "after "
-             "zxid 0x{:x} are lost, and so are removals; repeat those changes\n"
-             "cluster: it takes its members, groups and weights from the configuration files\n",
-             survivor.tree().access().size(), zxid);
+std::string describe_kept_state(const replica::Survivor& survivor) {
+  return describe_locks(survivor) + "cluster: it takes its members, groups and weights from the configuration files\n";
 }
 
 }  // namespace quorate::recovery

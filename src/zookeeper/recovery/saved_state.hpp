@@ -15,8 +15,7 @@ struct SavedState {
   replica::Restored restored;
   paxos::Backup backup;  // Servers that read the same state get the same value.
   formats::DataEnd end;
-  std::string warnings{};    // Whole lines about what a journal could not supply.
-  formats::RuleLog rules{};  // The changes of rules in the journals that the command has seen.
+  std::string warnings{};  // Whole lines about what a journal could not supply.
 };
 
 // Loads the snapshot into `tree`, and reads the log. It returns the errors of storage::recover().
@@ -34,8 +33,7 @@ Result<void> apply_journal(const Environment& environment, SavedState& state, co
 // writes.
 [[nodiscard]] std::string describe_longer_journal(const storage::DataDirectory& directory, const formats::DataEnd& end);
 
-// Returns lines that say what the new cluster has besides its znodes, and what it lacks. `zxid` is the last one
-// that is kept.
-[[nodiscard]] std::string describe_kept_state(replica::Survivor& survivor, std::uint64_t zxid);
+// Returns lines that say what becomes of the locks and the members in the new cluster.
+[[nodiscard]] std::string describe_kept_state(const replica::Survivor& survivor);
 
 }  // namespace quorate::recovery

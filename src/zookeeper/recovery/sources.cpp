@@ -85,7 +85,8 @@ bool is_preferred(const Side& one, const Side& other) {
 }
 
 // What the operator has to do to go on from a source. Among equal sources, the first of these is the best.
-enum class Effort : std::uint8_t { start, accept_loss, rescue, rebuild, copy_to_voter };
+// A restore that has replaced data may have carried over its restrictions, so it comes before one into an empty place.
+enum class Effort : std::uint8_t { start_in_place, start, accept_loss, rescue, rebuild, copy_to_voter };
 
 Effort effort_of(const Source& source, const ServerReports& reports) {
   if (source.kind != Source::Kind::directory || source.has_journal) {
@@ -96,7 +97,7 @@ Effort effort_of(const Source& source, const ServerReports& reports) {
     return Effort::copy_to_voter;
   }
   if (report.directory == ServerReport::Directory::restored) {
-    return Effort::start;
+    return report.aside ? Effort::start_in_place : Effort::start;
   }
   if (report.damage == ServerReport::Damage::diverged) {  // Its state may be wrong although its log is right.
     return Effort::rebuild;

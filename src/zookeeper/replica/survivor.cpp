@@ -4,8 +4,10 @@
 #include <utility>
 #include <vector>
 
+#include "replicated_log/formats/feature_level.hpp"
 #include "support/base/ensure.hpp"
 #include "zookeeper/replica/writes/migration_proposer.hpp"
+#include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/wire/disk/snapshot_items.hpp"
 #include "zookeeper/wire/migration/step.hpp"
 
@@ -121,6 +123,11 @@ Result<std::size_t> Survivor::end_sessions() {
   return sessions.size();
 }
 
+void Survivor::put_back_rule(const tree::AccessChange& step) {
+  const tree::Status status = replica_.tree().put_back_rule(step);
+  ensure(status == tree::Status::ok, "the rule fits into the table");
+}
+
 std::vector<tree::SnapshotItem> Survivor::items() {
   std::vector<tree::SnapshotItem> items;
   items.reserve(tree().znode_count() + tree().sessions().size() + tree().acls().size() + 2);
@@ -139,6 +146,9 @@ formats::SnapshotHeader Survivor::first_header(const node::NewCluster& cluster) 
   // Keep the migration state, but drop the erased range of the history. The new cluster has no history to erase, and no
   // log from which to rebuild one.
   header.extensions = wire::encode_snapshot_extensions({.migration = replica_.migration()});
+  if (!tree().access().empty()) {  // The first rule may have come from put_back_rule().
+    header.feature_level = std::max(header.feature_level, formats::access_level);
+  }
   return header;
 }
 
@@ -149,7 +159,7 @@ std::int32_t assumed_session_timeout_ms(const tree::Tree& tree) {
 }
 
 Result<void> rescue_after_loss(Restored restored, Prng prng, const node::NewCluster& cluster,
-                               const node::WriteFirstSnapshot& write) {
+                               const node::WriteFirstSnapshot& write, const Amendment& amend) {
   Survivor survivor(std::move(restored), prng);
   if (Result<void> owned = survivor.check_owned(); !owned) {
     return owned;
@@ -157,7 +167,11 @@ Result<void> rescue_after_loss(Restored restored, Prng prng, const node::NewClus
   if (const Result<std::size_t> ended = survivor.end_sessions(); !ended) {
     return std::unexpected(ended.error());
   }
-  return write(survivor.node(), survivor.first_header(cluster));
+  const Result<std::uint64_t> additions = amend ? amend(survivor) : Result<std::uint64_t>(0);
+  if (!additions) {
+    return std::unexpected(additions.error());
+  }
+  return write(survivor.node(), survivor.first_header(cluster), *additions);
 }
 
 }  // namespace quorate::replica

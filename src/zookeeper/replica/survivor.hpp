@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "replicated_log/node/rescue.hpp"
@@ -28,6 +29,8 @@ class Survivor {
   // not have noticed yet, so a session with ephemeral znodes is only revoked, and expires in the new cluster.
   // The others are closed. Returns the number of both kinds together.
   Result<std::size_t> end_sessions();
+  // Adds or removes a rule as Tree::put_back_rule() does. It must be valid, and fit into the table.
+  void put_back_rule(const tree::AccessChange& step);
   // The assumed_session_timeout_ms() of the state before its sessions ended.
   [[nodiscard]] std::int32_t session_timeout_ms() const { return session_timeout_ms_; }
   // Returns the snapshot header to use when this state is written as the first snapshot of the new `cluster`.
@@ -54,9 +57,12 @@ class Survivor {
 // the longest timeout in the tree if that is longer.
 [[nodiscard]] std::int32_t assumed_session_timeout_ms(const tree::Tree& tree);
 
+// Changes the state before it is written. It returns the `additions` of node::WriteFirstSnapshot.
+using Amendment = std::function<Result<std::uint64_t>(Survivor&)>;
+
 // Ends all sessions and writes the first snapshot of a new cluster, after an operator has accepted a data loss
-// . Fails if check_owned() or `write` fails.
+// . Fails if check_owned(), `amend` or `write` fails.
 Result<void> rescue_after_loss(Restored restored, Prng prng, const node::NewCluster& cluster,
-                               const node::WriteFirstSnapshot& write);
+                               const node::WriteFirstSnapshot& write, const Amendment& amend = nullptr);
 
 }  // namespace quorate::replica

@@ -98,7 +98,7 @@ quorate::Result<void> write_first_state(MachineHost& host, StoredState& state, n
   formats::SnapshotHeader header = node::first_header(machine.node(), cluster);
   header.point.index = Index{node::skip_numbers(raw(header.point.index), machine.node().core().newest_time(), cluster)};
   machine.saver().block();
-  const quorate::Result<void> written = write(machine.node(), header);
+  const quorate::Result<void> written = write(machine.node(), header, /*additions=*/0);
   return machine.failure() ? failure(ErrorCode::refused, *machine.failure()) : written;
 }
 

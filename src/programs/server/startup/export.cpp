@@ -1,5 +1,6 @@
 #include "programs/server/startup/export.hpp"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 #include <vector>
@@ -11,8 +12,8 @@
 #include "replicated_log/storage/opening/explain.hpp"
 #include "replicated_log/storage/whole_file.hpp"
 #include "zookeeper/migrate/snapshot_file.hpp"
+#include "zookeeper/recovery/exposure.hpp"
 #include "zookeeper/replica/survivor.hpp"
-#include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/wire/disk/content_format.hpp"
 
 namespace quorate::server {
@@ -34,6 +35,16 @@ Result<void> refuse_to_export(const storage::DataDirectory& directory, const sto
     return failure(ErrorCode::refused, directory.paths().data + " holds no data to export");
   }
   return {};
+}
+
+// Returns an indented line for each of the first exposures. Each line begins with a newline.
+std::string list_exposures(const std::vector<std::string>& exposures) {
+  constexpr std::size_t shown_max = 20;
+  std::string text;
+  for (std::size_t at = 0; at < std::min(exposures.size(), shown_max); ++at) {
+    text += "\n  " + exposures[at];
+  }
+  return exposures.size() > shown_max ? fmt::format("{}\n  and {} more", text, exposures.size() - shown_max) : text;
 }
 
 Result<void> write_items(storage::File& file, const std::vector<tree::SnapshotItem>& items) {
@@ -74,7 +85,8 @@ Result<void> write_zookeeper_snapshot(storage::Disk& disk, const std::string& to
 
 }  // namespace
 
-Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Paths& from, const std::string& to) {
+Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Paths& from, const std::string& to,
+                                         bool drops_protection) {
   if (const auto names = disk.list(to + "/version-2"); names && !names->empty()) {
     return failure(ErrorCode::refused, to + "/version-2 is not empty: move it away, or choose another directory");
   }
@@ -99,6 +111,13 @@ Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Pat
   if (const auto complete = state.check_complete(); !complete) {
     return std::unexpected(complete.error());
   }
+  const std::string exposed = list_exposures(recovery::find_exposures(state.tree()));
+  if (!exposed.empty() && !drops_protection) {
+    return failure(ErrorCode::refused,
+                   fmt::format("ZooKeeper has no grants or revocations, so the export would open what they protect:{}\n"
+                               "Nothing was written. Protect these znodes with quorate acl, or add --drop-protection",
+                               exposed));
+  }
   if (const auto made = disk.make_directory(to); !made) {
     return std::unexpected(made.error());
   }
@@ -117,13 +136,11 @@ Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Pat
       "dataLogDir\n"
       "      for an ensemble, give every server the export with the highest term and, among those, the highest entry\n"
       "      set extendedTypesEnabled=true if there are TTL znodes; ZooKeeper deletes them otherwise\n"
-      "left out: the feature level, corrections of the time, and groups and weights, which ZooKeeper takes from its "
-      "own files. It does not enforce caps, and sessions that began on Quorate cannot be resumed\n{}",
+      "left out: grants, operators, revocations, the feature level, corrections of the time, and groups and weights, "
+      "which ZooKeeper takes from its own files. It does not enforce caps, and sessions that began on Quorate cannot "
+      "be resumed\n{}",
       state.tree().znode_count(), state.tree().sessions().size(), raw(last.index), raw(last.term), to, name, to,
-      state.tree().access().empty() ? ""
-                                    : "warning: ZooKeeper will not enforce the grants, operators and revocations of "
-                                      "quorate access, and the export does not "
-                                      "hold them. Only ACLs protect these znodes there\n");
+      exposed.empty() ? "" : fmt::format("warning: ZooKeeper will not enforce this protection:{}\n", exposed));
 }
 
 }  // namespace quorate::server

@@ -33,8 +33,8 @@
 #include "replicated_log/storage/snapshot/install.hpp"
 #include "support/base/ensure.hpp"
 #include "support/net/clock.hpp"
+#include "zookeeper/recovery/accept_loss.hpp"
 #include "zookeeper/recovery/point_in_time.hpp"
-#include "zookeeper/replica/survivor.hpp"
 #include "zookeeper/tree/store/block_store.hpp"
 #include "zookeeper/tree/store/memory_advice.hpp"
 #include "zookeeper/tree/tree.hpp"
@@ -165,7 +165,10 @@ std::optional<StartFailure> refuse_directory(const Config& config, storage::Disk
 class ServerStart final : public host::PeerStart {
  public:
   ServerStart(const Config& config, std::vector<net::Listener>& peers, Signals* signals, Doorkeeper* door)
-      : PeerStart(peer_options(config), wait_hooks(signals, door), peers), signals_(signals), door_(door) {}
+      : PeerStart(peer_options(config), wait_hooks(signals, door), peers),
+        data_path_(config.data_directory),
+        signals_(signals),
+        door_(door) {}
 
   std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) override {
     began_ = snapshot_read_ = net::monotonic_now();
@@ -180,8 +183,9 @@ class ServerStart final : public host::PeerStart {
   }
   Result<void> rescue(node::StoredLog stored, const node::NewCluster& cluster,
                       const node::WriteFirstSnapshot& write) override {
-    return replica::rescue_after_loss(with_tree(std::move(stored), *std::move(tree_)), Prng(host::true_random()),
-                                      cluster, write);
+    storage::PosixDisk disk;
+    return recovery::rescue_after_loss(disk, data_path_, with_tree(std::move(stored), *std::move(tree_)),
+                                       Prng(host::true_random()), cluster, write);
   }
   // This failure makes `serve` start over, so that it imports or refuses any files of ZooKeeper in the directory.
   host::Started<void> on_emptied() override {
@@ -227,6 +231,7 @@ class ServerStart final : public host::PeerStart {
   }
 
  private:
+  std::string data_path_;
   Signals* signals_;
   Doorkeeper* door_;
   std::optional<tree::Tree> tree_;

@@ -108,10 +108,12 @@ Result<void> DepartureStage::stage(node::StoredLog stored, StartEnvironment& env
       .id = paxos::successor_id(backup, fresh.incarnation_high),
       .voter = {.id = fresh.node, .incarnation = {.high = fresh.incarnation_high, .low = fresh.incarnation_low}},
       .time = environment.wall_time()};
-  const Result<void> written =
-      environment.rescue(std::move(stored), cluster, [&](node::Node& node, const formats::SnapshotHeader& header) {
-        return successor_.write(node, header, backup, origin);
-      });
+  const auto write = [&](node::Node& node, formats::SnapshotHeader header, std::uint64_t additions) {
+    const paxos::Backup amended = with_additions(backup, additions);
+    header.cluster_low = paxos::successor_id(amended, fresh.incarnation_high).low;
+    return successor_.write(node, header, amended, origin);
+  };
+  const Result<void> written = environment.rescue(std::move(stored), cluster, write);
   if (written) {
     return {};
   }

@@ -83,6 +83,13 @@ paxos::Backup identify_backup(const raft::Recovered& log, const formats::Snapsho
           .source = {.high = header.cluster_high, .low = header.cluster_low}};
 }
 
+paxos::Backup with_additions(paxos::Backup backup, std::uint64_t additions) {
+  if (additions != 0) {
+    backup.fingerprint = checksum(std::to_string(additions), backup.fingerprint);
+  }
+  return backup;
+}
+
 Result<void> refuse_to_overwrite(storage::Disk& disk, const std::string& path) {
   for (const std::string& name : {path, path + ".unfinished"}) {
     const Result<bool> exists = disk.exists(name);

@@ -17,6 +17,10 @@ namespace quorate::host {
 // Two states are the same backup if they end with the same entry of the same cluster.
 [[nodiscard]] paxos::Backup identify_backup(const raft::Recovered& log, const formats::SnapshotHeader& header);
 
+// Returns the backup that results if a recovery adds state with the digest `additions`, which is 0 if it adds nothing.
+// Servers that have added different state form no cluster, so the election cannot drop what one of them has added.
+[[nodiscard]] paxos::Backup with_additions(paxos::Backup backup, std::uint64_t additions);
+
 // Fails with ErrorCode::refused if `path` exists, or the temporary directory that write_new_directory() uses for it.
 Result<void> refuse_to_overwrite(storage::Disk& disk, const std::string& path);
 // Calls `fill` to write a directory under a temporary name, and then renames it to `path`. A half-written data

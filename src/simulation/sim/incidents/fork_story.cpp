@@ -6,7 +6,8 @@
 namespace quorate::sim::incidents {
 
 void ForkStory::run(ObedientOperator& person) {
-  if (!begin() || !(incident_.story == Story::fork ? fork() : fall_behind())) {
+  const Story story = incident_.story;
+  if (!begin() || !(story == Story::fork ? fork() : story == Story::rollback ? roll_back() : fall_behind())) {
     return site_.judges.violate("R-430", "the cluster does not work before the incident");
   }
   person.name_backup();
@@ -108,6 +109,44 @@ bool ForkStory::fall_behind() {
     if (!do_all_stop) {
       machine->start();
     }
+  }
+  return true;
+}
+
+bool ForkStory::roll_back() {
+  Restrictions& restrictions = oracle_.restrictions();
+  restrictions.demand_all();
+  if (Client client(site_); !client.connect(*site_.find_serving()) || !restrictions.grant_ahead(client) ||
+                            !restrictions.grant_ahead(client) || !work(/*needs_backup=*/true)) {
+    return false;
+  }
+  if (!oracle_.write(8) || !settle()) {
+    return false;
+  }
+  for (Machine& machine : site_.machines) {
+    if (site_.prng.chance(1, 2)) {
+      machine.member()->take_snapshot();
+    }
+  }
+  site_.run(700);
+  std::ranges::for_each(site_.machines, &Machine::stop);
+  oracle_.note_intervention();
+  oracle_.read_loss(fmt::format("any write after entry (zxid {:#x})", site_.read_backup().value().end.zxid));
+  const NodeId keeps_disk{1 + site_.prng.below(site_.machines.size())};
+  for (Machine& machine : site_.machines) {
+    if (machine.id() != keeps_disk && site_.prng.chance(1, 3)) {
+      machine.disk.replace();
+    } else if (site_.prng.chance(1, 2)) {
+      machine.disk.erase_all("data/history");
+    }
+    if (!recovery::restore(site_.environment(machine.disk), {.read_backup = [this] { return site_.read_backup(); },
+                                                             .to = {.paths = machine.paths(), .sets_aside = true},
+                                                             .node = machine.id()})) {
+      return false;
+    }
+  }
+  for (Machine& machine : site_.machines) {
+    machine.start();
   }
   return true;
 }

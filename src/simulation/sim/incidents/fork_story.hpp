@@ -4,6 +4,9 @@
 // In a fork, a quorum is reverted and serves again, while the first history survives on the other servers or in
 // the backup. In a harmless story, servers fall behind, a leader is deposed with an uncommitted entry, and directories
 // are moved. Both change access rules throughout, and the backup may come from any time and either side.
+//
+// In a rollback, the operator restores an old backup on every server. Some have lost their journal or their disk, and
+// the new cluster must still have every restriction.
 
 #include <cstddef>
 #include <vector>
@@ -25,6 +28,7 @@ class ForkStory {
   bool begin();
   bool fork();
   bool fall_behind();
+  bool roll_back();
   bool depose_leader();
   // Makes some writes, and perhaps a backup and snapshots.
   bool work(bool needs_backup);

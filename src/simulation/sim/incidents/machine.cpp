@@ -3,8 +3,8 @@
 #include "replicated_log/host/startup/cluster_record.hpp"
 #include "replicated_log/host/startup/directory_report.hpp"
 #include "replicated_log/host/startup/open_data.hpp"
+#include "zookeeper/recovery/accept_loss.hpp"
 #include "zookeeper/recovery/point_in_time.hpp"
-#include "zookeeper/replica/survivor.hpp"
 #include "zookeeper/wire/disk/content_format.hpp"
 #include "zookeeper/wire/disk/snapshot_items.hpp"
 
@@ -92,8 +92,8 @@ void Machine::open(MachineStart start) {
   start.sink = [&tree] { return wire::sink_of(tree); };
   start.rescue_state = [&](node::StoredLog&& stored, const node::NewCluster& next,
                            const node::WriteFirstSnapshot& write) {
-    return replica::rescue_after_loss(restored_from(std::move(stored), std::move(tree)), Prng(next.id.high), next,
-                                      write);
+    return recovery::rescue_after_loss(disk, paths().data, restored_from(std::move(stored), std::move(tree)),
+                                       Prng(next.id.high), next, write);
   };
   host::Started<host::OpenedData> data = host::open_data(options_, disk, start);
   options_.begins_anew = false;

@@ -154,8 +154,8 @@ void Oracle::judge_service(const Machine& machine) {
 
 // Announcements add up, because a later step starts from data that already lacks the writes of an earlier one.
 void Oracle::read_loss(std::string_view text) {
-  // Without a fork, no write that was made after the incident may be lost.
-  const bool has_sides = incident_.story == Story::fork;
+  // Without a fork or a rollback, no write that was made after the incident may be lost.
+  const bool has_sides = incident_.story == Story::fork || incident_.story == Story::rollback;
   std::optional<std::int64_t> after = zxid_after(text, "any write after entry");
   if (has_sides && text.contains("that are only in the data of")) {
     after = std::min(after.value_or(INT64_MAX), zxid_after(text, "writes after zxid").value_or(0));

@@ -46,6 +46,12 @@ Incident incident_of(std::uint64_t seed) {
     incident.voters = prng.chance(1, 4) ? 5 : 3;
     observers = prng.below(2);
     code = 0;
+  } else if (seed % 14 == 3) {
+    incident.story = Story::rollback;
+    incident.has_trials = false;
+    incident.is_guarded = prng.chance(1, 2);
+    incident.voters = prng.chance(1, 4) ? 1 : 3;
+    code = 0;
   } else {
     observers = prng.below(2);
     incident.voters = observers == 0 ? 5 : 3;
@@ -65,7 +71,9 @@ Incident incident_of(std::uint64_t seed) {
 
 std::string describe_incident(const Incident& incident) {
   if (incident.story != Story::fates) {
-    return incident.story == Story::fork ? "a fork" : "a harmless lag";
+    return incident.story == Story::fork       ? "a fork"
+           : incident.story == Story::rollback ? "a rollback"
+                                               : "a harmless lag";
   }
   std::string text;
   for (const Fate fate : incident.fates) {

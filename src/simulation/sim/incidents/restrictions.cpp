@@ -31,7 +31,7 @@ bool Restrictions::grant_ahead(Client& client) {
 
 bool Restrictions::add(Client& client, Prng& prng) {
   using enum tree::AccessRule::Kind;
-  const bool is_granted = needs_commands_ && !granted_.empty() && prng.chance(1, 2);
+  const bool is_granted = (needs_commands_ || needs_all_) && !granted_.empty() && prng.chance(1, 2);
   const std::string name = is_granted ? granted_.back() : fmt::format("team{}", ++attempts_);
   granted_.resize(granted_.size() - (is_granted ? 1 : 0));
   const std::string path = "/" + name;
@@ -57,7 +57,7 @@ bool Restrictions::add(Client& client, Prng& prng) {
 
 void Restrictions::read(std::string_view text) {
   const bool is_advice = text.contains("including changes of access rules");
-  const auto zxid = zxid_after(text, is_advice ? "any write after entry" : "revocations that came after");
+  const auto zxid = zxid_after(text, is_advice ? "any write after entry" : "Changes after");
   if (zxid && !needs_commands_) {
     kept_through_ = std::min(kept_through_, *zxid);
   }
@@ -91,9 +91,9 @@ std::size_t Restrictions::run_commands(Client& client) {
 std::optional<std::string> Restrictions::find_silent_gain(const tree::Tree& tree) const {
   for (const auto& [name, zxid] : all_) {
     const tree::Identity user{.scheme = "sasl", .id = name};
-    if (zxid <= kept_through_ && tree.permits({&user, 1}, "/" + name, tree::Right::read)) {
-      return fmt::format("{} has regained the access that it lost at zxid {:#x}, and no command has said so", name,
-                         zxid);
+    if ((needs_all_ || zxid <= kept_through_) && tree.permits({&user, 1}, "/" + name, tree::Right::read)) {
+      return fmt::format("{} has regained the access that it lost at zxid {:#x}, {}", name, zxid,
+                         needs_all_ ? "although a restored server knew (A-308)" : "and no command has said so");
     }
   }
   return std::nullopt;

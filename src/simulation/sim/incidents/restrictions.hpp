@@ -23,6 +23,8 @@ class Restrictions {
   bool grant_ahead(Client& client);
   // From now on, only a listed command counts as saying that a restriction is lost.
   void demand_commands() { needs_commands_ = true; }
+  // From now on, no text excuses a lost restriction, because a recovery has to carry all of them over.
+  void demand_all() { needs_all_ = true; }
   // Notes the `quorate access` commands in the doctor's text.
   void note_commands(std::string_view text);
   // Runs the commands that were noted, and returns their number.
@@ -44,6 +46,7 @@ class Restrictions {
   std::vector<std::string> granted_;
   std::vector<std::string> commands_;
   bool needs_commands_ = false;
+  bool needs_all_ = false;
   std::size_t attempts_ = 0;
   std::int64_t kept_through_ = INT64_MAX;
 };

@@ -30,7 +30,7 @@ enum class Fate : std::uint8_t {
 };
 
 // In a story other than `fates`, all disks are sound. See ForkStory.
-enum class Story : std::uint8_t { fates, fork, harmless };
+enum class Story : std::uint8_t { fates, fork, harmless, rollback };
 
 struct Incident {
   std::vector<Fate> fates{};  // The voters come first.

@@ -199,6 +199,38 @@ TEST(ObedientOperator, tells_forks_from_lags_and_repeats_lost_rules) {  // R-437
   EXPECT_GT(repeated, 20U);
 }
 
+TEST(ObedientOperator, a_rollback_keeps_the_restrictions_that_any_server_knew) {
+  std::size_t disagreements = 0;
+  Plan plan;
+  for (plan.seed = 7003; plan.seed < 7300; plan.seed += 14) {
+    const Report report = run_incident(plan, nullptr);
+    ASSERT_FALSE(report.violation) << "seed " << plan.seed << ": " << report.violation->words;
+    disagreements += report.goals.count("step go_on");
+  }
+  EXPECT_GT(disagreements, 0U);
+}
+
+TEST(ObedientOperator, a_repair_keeps_the_restrictions_that_only_the_journal_has) {
+  const Incident incident{.fates = {Fate::damaged_in_middle}, .voters = 1, .is_standalone = true};
+  std::size_t carried = 0;
+  for (std::uint64_t seed = 1; seed <= 16; ++seed) {
+    Site site(incident, seed, nullptr);
+    Oracle oracle(site, incident);
+    ASSERT_TRUE(IncidentMaker(site, incident, oracle).make());
+    Machine& machine = site.machines.front();
+    if (machine.disk.count("data/history/") == 0) {
+      continue;
+    }
+    const auto report = recovery::repair(site.environment(machine.disk), machine.paths(), true, true, {});
+    carried += report.value().text.contains("These are carried over") ? 1U : 0U;
+    machine.start();
+    ASSERT_TRUE(site.settle() && machine.takes_clients());
+    oracle.restrictions().demand_all();
+    EXPECT_EQ(oracle.restrictions().find_silent_gain(machine.member()->replica().tree()), std::nullopt) << seed;
+  }
+  EXPECT_GT(carried, 0U);
+}
+
 TEST(ObedientOperator, holds_in_a_sample_of_incidents) {
   Plan plan;
   for (plan.seed = 1; plan.seed <= 200; ++plan.seed) {
