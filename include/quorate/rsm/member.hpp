@@ -65,7 +65,7 @@ struct Options {
   // admits an empty member that its list names, and listed members that all lose their disks found a new group.
   Members members{};
   // Links between members always use TLS 1.3, with a key that is derived from `application` and this secret. Without a
-  // secret, anybody who reaches the port and knows the application's name can pose as a member.
+  // secret, a member must connect from its listed address or be reachable there, which stops mistakes but no attacker.
   std::string secret{};
   // A silent leader is replaced after one to two such timeouts, and one whose process has ended much sooner. It must be
   // between 50 ms and 10 minutes.

@@ -221,6 +221,20 @@ TEST_F(Group, a_peer_with_another_secret_or_application_is_refused) {
   }
 }
 
+TEST_F(Group, without_a_secret_an_unlisted_machine_cannot_replace_a_member) {  // S-309
+  open_all(list({1, 2, 3}));
+  write_many(1, 1);
+  members_.erase(3);
+  Options copy = options(3, list({1, 2, 3}));
+  copy.directory += "-copy";
+  copy.listen_address = list({9}).at(9);
+  open(copy);
+  EXPECT_TRUE(has_logged("claims to be server 3"));
+  EXPECT_FALSE(at(3).read(&Lines::lines, 100ms));
+  open(options(3, list({1, 2, 3})));
+  EXPECT_EQ(lines_at(3).size(), 1U);
+}
+
 TEST_F(Group, options_that_make_no_sense_are_invalid) {
   for (const char* address : {"", "host", "host:0", "host:70000", "0.0.0.0:7001", "a:1:2", "a:1;2", "a:1\nserver.9=b:1",
                               "[]:7001", "[[]]:7001"}) {

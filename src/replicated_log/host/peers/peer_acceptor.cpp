@@ -55,7 +55,7 @@ void PeerAcceptor::accept(std::uint32_t listener) {
       return;
     }
     limit_pending_links();
-    const bool is_protected = transport_.handshake_ways() > 0;
+    const bool is_protected = accepted.handshake != nullptr;
     Link* const link = table_.add_link(std::move(accepted.connection), /*is_outbound=*/false, is_protected);
     if (link == nullptr) {
       continue;
@@ -64,7 +64,7 @@ void PeerAcceptor::accept(std::uint32_t listener) {
     link->deadline = after_ms(clock_.now, peer_handshake_timeout_ms);
     if (is_protected) {
       link->stage = PeerTable::Stage::securing;
-      link->handshake = transport_.handshake_inbound(accepted.source);
+      link->handshake = std::move(accepted.handshake);
     }
   }
 }
@@ -133,12 +133,6 @@ formats::Verdict PeerAcceptor::judge(const formats::Hello& hello) const {
 // Decides whether to accept a hello on a trusted link. If so, closes the sender's older inbound link on the same lane.
 formats::Verdict PeerAcceptor::admit(const Link& arrival, const formats::Hello& hello) {
   const NodeId peer = hello.sender.server;
-  if (arrival.trust == PeerTable::Trust::listed_address) {
-    // A link from elsewhere that has passed for this process must not make its own links look outdated.
-    table_.close_if(peer, "the server has connected from its listed address", [&hello](const Link& link) {
-      return link.trust == PeerTable::Trust::listed_process && link.process() == process_of(hello);
-    });
-  }
   formats::Verdict verdict = judge(hello);
   // The original of a moved directory may have a lower start counter than its copy, and needs to be told why.
   if (verdict == formats::Verdict::welcome || verdict == formats::Verdict::outdated) {
@@ -173,6 +167,12 @@ formats::Verdict PeerAcceptor::admit(const Link& arrival, const formats::Hello& 
     return link.peer == peer && is_rival(link) && link.incarnation == hello.sender.incarnation &&
            std::pair(link.start, link.connection) >= std::pair(hello.sender.start, hello.connection);
   });
+  if (arrival.trust == PeerTable::Trust::listed_address) {
+    // A link from elsewhere that has passed for this process must not keep it out at its next attempt.
+    table_.close_if(peer, "the server has connected from its listed address", [&hello](const Link& link) {
+      return link.trust == PeerTable::Trust::listed_process && link.process() == process_of(hello);
+    });
+  }
   if (is_old) {
     return formats::Verdict::outdated;
   }

@@ -102,6 +102,7 @@ class Transport {
   struct Accepted {
     std::unique_ptr<Connection> connection = {};  // Null if no connection was accepted.
     net::Address source = {};
+    std::unique_ptr<Handshake> handshake = {};  // What precedes the hello. Null if the connection is plaintext.
     bool was_refused = false;   // A connection was closed at once, because the process has no descriptor left.
     bool is_exhausted = false;  // The system is out of memory, so the connection stays in the backlog.
   };
@@ -120,9 +121,8 @@ class Transport {
   [[nodiscard]] virtual std::unique_ptr<Lookup> look_up(const std::string& host, std::uint16_t port) = 0;
 
   // Returns how many kinds of outbound handshake there are, for example one for each cluster secret. The dialer tries
-  // them in order. If there are none, connections are plaintext, and the two functions below are not called.
+  // them in order. If there are none, connections are plaintext, and the function below is not called.
   [[nodiscard]] virtual std::size_t handshake_ways() const { return 0; }
-  [[nodiscard]] virtual std::unique_ptr<Handshake> handshake_inbound(const net::Address& /*source*/) { return {}; }
   [[nodiscard]] virtual std::unique_ptr<Handshake> handshake_outbound(std::size_t /*way*/, const std::string& /*host*/,
                                                                       const net::Address& /*address*/) {
     return {};

@@ -152,7 +152,9 @@ Transport::Accepted SocketTransport::accept(std::uint32_t listener) {
   net::Listener::Accepted client;
   const net::Listener::Outcome outcome = listener < listeners_.size() ? listeners_[listener].accept(client) : none;
   if (outcome == accepted) {
-    return {.connection = wrap(std::move(client.stream)), .source = client.peer};
+    return {.connection = wrap(std::move(client.stream)),
+            .source = client.peer,
+            .handshake = security_ != nullptr ? security_->accept(handshake_limit_, client.peer) : nullptr};
   }
   return {.was_refused = outcome == refused, .is_exhausted = outcome == exhausted};
 }
@@ -170,10 +172,6 @@ std::unique_ptr<Lookup> SocketTransport::look_up(const std::string& host, std::u
 
 std::size_t SocketTransport::handshake_ways() const {
   return security_ != nullptr ? security_->outbound_ways() : 0;
-}
-
-std::unique_ptr<Handshake> SocketTransport::handshake_inbound(const net::Address& source) {
-  return security_->accept(handshake_limit_, source);
 }
 
 std::unique_ptr<Handshake> SocketTransport::handshake_outbound(std::size_t way, const std::string& host,

@@ -34,7 +34,6 @@ class SocketTransport final : public Transport {
   void pause_listeners(bool is_on) override;
   [[nodiscard]] std::unique_ptr<Lookup> look_up(const std::string& host, std::uint16_t port) override;
   [[nodiscard]] std::size_t handshake_ways() const override;
-  [[nodiscard]] std::unique_ptr<Handshake> handshake_inbound(const net::Address& source) override;
   [[nodiscard]] std::unique_ptr<Handshake> handshake_outbound(std::size_t way, const std::string& host,
                                                               const net::Address& address) override;
 

@@ -19,6 +19,10 @@ std::int64_t draw_exponential(std::int64_t average, Prng& prng) {
   return half_life * half_lives + prng.between(0, half_life);
 }
 
+std::string address_text(NodeId id, unsigned generation, bool is_second_host) {
+  return fmt::format("10.{}.{}.{}", generation % 256, is_second_host ? 1 : 0, raw(id));
+}
+
 }  // namespace
 
 Network::Network(Scheduler& scheduler, Trace& trace, Prng prng)
@@ -127,13 +131,23 @@ std::optional<net::Address> Network::resolve(NodeId asker, const std::string& na
     for (const bool is_second_host : {false, true}) {
       if (name == host_of(NodeId{id}, is_second_host)) {
         const unsigned generation = hosts_[id].published;
-        const std::string text = fmt::format("10.{}.{}.{}", generation % 256, is_second_host ? 1 : 0, id);
+        const std::string text = address_text(NodeId{id}, generation, is_second_host);
         destinations_[text] = {.machine = NodeId{id}, .is_second_host = is_second_host, .generation = generation};
         return net::parse_address(text, port);
       }
     }
   }
   return std::nullopt;
+}
+
+// A machine on its second host keeps the interface of its first, and uses either. Without a secret, a peer that has
+// missed the move could otherwise not tell it from an unlisted copy, and would need an operator.
+net::Address Network::draw_source(NodeId id, bool is_behind_nat) {
+  const Host& machine = host(id);
+  if (id == outsider || (is_behind_nat && !machine.is_second_host)) {
+    return *net::parse_address("10.255.255.255", 0);
+  }
+  return *net::parse_address(address_text(id, machine.generation, machine.is_second_host && prng_.chance(1, 2)), 0);
 }
 
 std::optional<Network::Destination> Network::find(const net::Address& address) const {

@@ -107,6 +107,8 @@ class Network {
   // Returns nothing if the lookup fails.
   [[nodiscard]] std::optional<net::Address> resolve(NodeId asker, const std::string& name, std::uint16_t port);
   [[nodiscard]] std::int64_t name_lag_us() const { return name_lag_us_; }
+  // Returns the address that a new connection from this machine appears to come from (S-309).
+  [[nodiscard]] net::Address draw_source(NodeId id, bool is_behind_nat);
   // Returns nothing if no machine answers at that address now.
   [[nodiscard]] std::optional<Destination> find(const net::Address& address) const;
   // An empty `listener` closes the port.

@@ -111,7 +111,9 @@ Transport::Transport(const Surroundings& around, NodeId machine, bool is_second_
     : around_(around), machine_(machine), clock_(clock), wakeup_(around.scheduler, std::move(on_events)) {
   if (machine != Network::outsider) {
     around_.network.listen(machine, is_second_host, [this](std::shared_ptr<TcpConnection> tcp) {
-      inject(std::make_unique<Socket>(*this, std::move(tcp), TcpConnection::acceptor));
+      const NodeId from = tcp->machine(TcpConnection::dialer);
+      inject({.connection = std::make_unique<Socket>(*this, std::move(tcp), TcpConnection::acceptor),
+              .source = around_.network.draw_source(from, around_.knobs.is_behind_nat(from))});
     });
   }
 }
@@ -139,8 +141,8 @@ void Transport::take_events(std::vector<host::TransportEvent>& into) {
   }
 }
 
-void Transport::inject(std::unique_ptr<host::Connection> connection) {
-  backlog_.push_back(std::move(connection));
+void Transport::inject(Accepted accepted) {
+  backlog_.push_back(std::move(accepted));
   post({.kind = host::TransportEvent::Kind::listener});
 }
 
@@ -154,8 +156,7 @@ host::Transport::Accepted Transport::accept(std::uint32_t /*listener*/) {
   if (backlog_.empty()) {
     return {};
   }
-  static const net::Address source = *net::parse_address("10.255.255.255", 0);
-  Accepted accepted{.connection = std::move(backlog_.front()), .source = source};
+  Accepted accepted = std::move(backlog_.front());
   backlog_.pop_front();
   return accepted;
 }

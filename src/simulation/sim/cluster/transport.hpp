@@ -31,8 +31,8 @@ class Transport final : public host::Transport {
 
   // Replaces `into` with the events that have happened. Like epoll, it does not keep their order.
   void take_events(std::vector<host::TransportEvent>& into);
-  // Adds a connection that was made outside the network, as if it had come to the listener.
-  void inject(std::unique_ptr<host::Connection> connection);
+  // Adds a connection to those that wait at the listener. It may have been made outside the network.
+  void inject(Accepted accepted);
   void post(const host::TransportEvent& event);
 
   // ---- The trace.
@@ -73,7 +73,7 @@ class Transport final : public host::Transport {
   std::array<MonoTime, Network::servers_max> timeouts_{};
   std::array<std::array<std::vector<TracedMessage>, 2>, Network::servers_max> unsent_;  // By peer, and by lane.
   ClosedConnections closed_;  // It omits the connections that this process has refused.
-  std::deque<std::unique_ptr<host::Connection>> backlog_;
+  std::deque<Accepted> backlog_;
 };
 
 }  // namespace quorate::sim

@@ -41,6 +41,9 @@ bool Nemesis::let_operators(const Fault& fault, Server& server) {
     case Fault::Kind::put_back:
       return put_back(fault, server);
     case Fault::Kind::clone:
+      for (const auto& member : servers_) {
+        greet_from_unlisted_copy(around_, *member, server.id(), after_us(around_.scheduler.now(), fault.for_us));
+      }
       return CloneGreeter::start(around_, servers_, server, static_cast<CloneGreeter::Kind>(fault.amount),
                                  fault.for_us);
     case Fault::Kind::twin:

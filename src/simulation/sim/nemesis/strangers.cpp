@@ -43,6 +43,15 @@ class HelloConnection final : public host::Connection {
   std::shared_ptr<std::string> answer_;
 };
 
+// A handshake in which the sender has shown the cluster secret.
+class ShownSecret final : public host::Handshake {
+ public:
+  Result<bool> advance(host::PeerLink& /*link*/, MonoTime /*now*/) override { return true; }
+  [[nodiscard]] bool is_waiting() const override { return false; }
+  [[nodiscard]] MonoTime next_attempt(MonoTime now) const override { return now; }
+  [[nodiscard]] bool has_authenticated() const override { return true; }
+};
+
 storage::Identity stranger_identity(Stranger::Kind kind, const Server& namesake) {
   const paxos::ClusterId cluster = kind == Stranger::Kind::twin ? paxos::ClusterId{} : another_cluster;
   storage::Identity identity{.cluster_high = cluster.high,
@@ -56,9 +65,11 @@ storage::Identity stranger_identity(Stranger::Kind kind, const Server& namesake)
 
 }  // namespace
 
-std::optional<formats::Verdict> greet(Server& member, const formats::Hello& hello) {
+std::optional<formats::Verdict> greet(Server& member, const formats::Hello& hello, bool has_secret) {
   const auto answer = std::make_shared<std::string>();
-  member.transport().inject(std::make_unique<HelloConnection>(member.transport(), hello, answer));
+  member.transport().inject({.connection = std::make_unique<HelloConnection>(member.transport(), hello, answer),
+                             .source = *net::parse_address("10.255.255.255", 0),
+                             .handshake = has_secret ? std::make_unique<ShownSecret>() : nullptr});
   // One turn accepts the connection, and the next reads from it.
   for (int turn = 0; turn < 2 && member.is_up(); ++turn) {
     member.turn();
@@ -76,6 +87,37 @@ void greet_from_other_cluster(const Surroundings& around, Server& member, const 
   } else if (verdict) {
     member.count_refused_stranger();
   }
+}
+
+void greet_from_unlisted_copy(const Surroundings& around, Server& member, NodeId original, MonoTime end) {
+  constexpr std::int64_t interval_us = 500'000;
+  constexpr std::uint64_t late_start = 1'000'000'007;
+  if (around.scheduler.now() >= end) {
+    return;
+  }
+  const auto seat_of_original = [&]() -> const raft::Member* {
+    const bool listens = member.is_serving() && !member.is_paused() && member.id() != original;
+    return listens ? raft::find_member(member.core().configuration(), original) : nullptr;
+  };
+  for (const formats::Lane lane : {formats::Lane::bulk, formats::Lane::control, formats::Lane::founding}) {
+    const raft::Member* const seat = seat_of_original();
+    if (seat == nullptr) {
+      break;
+    }
+    const formats::PeerIdentity copy{.cluster = member.peer_identity().cluster,
+                                     .server = original,
+                                     .incarnation = {.high = seat->incarnation_high, .low = seat->incarnation_low},
+                                     .start = late_start};
+    const auto verdict =
+        greet(member, {.sender = copy, .receiver = member.id(), .lane = lane, .connection = 1}, /*has_secret=*/false);
+    // The member may have forgotten the original in the turns that it took to answer.
+    if (seat_of_original() != nullptr && around.judges.checks("S-309") && verdict == formats::Verdict::welcome) {
+      around.judges.violate("S-309", fmt::format("server {} opens its {} lane to an unlisted copy of server {}",
+                                                 raw(member.id()), formats::name_of(lane), raw(original)));
+    }
+  }
+  around.scheduler.after(interval_us,
+                         [around, &member, original, end] { greet_from_unlisted_copy(around, member, original, end); });
 }
 
 Stranger::Stranger(const Surroundings& around, Kind kind, const Server& namesake,

@@ -13,8 +13,14 @@
 namespace quorate::sim {
 
 // Sends `hello` to a running member on a one-off connection that bypasses the simulated network. Returns the member's
-// verdict, or nothing if its process has ended meanwhile.
-[[nodiscard]] std::optional<formats::Verdict> greet(Server& member, const formats::Hello& hello);
+// verdict, or nothing if its process has ended meanwhile. The sender is an unlisted machine. With `has_secret` it has
+// authenticated itself, so that the member judges the hello alone.
+[[nodiscard]] std::optional<formats::Verdict> greet(Server& member, const formats::Hello& hello,
+                                                    bool has_secret = true);
+
+// S-309: until `end`, an unlisted machine without the secret greets `member` as a later start of the member `original`,
+// whether that one runs or not. Checks that it gets no lane, and so receives no entry and no snapshot.
+void greet_from_unlisted_copy(const Surroundings& around, Server& member, NodeId original, MonoTime end);
 
 // F-111: sends `member` a hello with the server id of `namesake` but a different cluster id. Checks that the member
 // refuses it.

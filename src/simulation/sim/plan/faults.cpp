@@ -395,6 +395,7 @@ void draw_cluster(Prng& prng, Plan& plan) {
   draw_passing_faults(plan);
   draw_loops(plan.seed, plan.program == ProgramKind::replica, knobs);
   draw_first_term(plan.seed, knobs);
+  draw_nat(plan.seed, knobs);
   // The chance of a liveness trial is above one half, because calm runs have no trial, and damage leaves some other
   // runs without a sound quorum.
   knobs.heals_quorum_first = !knobs.is_calm && Prng(plan.seed * 2 + 407'000'000'001).chance(5, 8);

@@ -115,4 +115,11 @@ void draw_first_term(std::uint64_t seed, Knobs& knobs) {
   }
 }
 
+void draw_nat(std::uint64_t seed, Knobs& knobs) {
+  Prng prng(seed * 2 + 9'000'000'001);
+  if (!knobs.is_calm && prng.chance(1, 6)) {
+    knobs.nat_machines = prng.chance(1, 2) ? UINT64_MAX : prng.next_u64();
+  }
+}
+
 }  // namespace quorate::sim

@@ -67,6 +67,8 @@ struct Knobs {
   bool has_groups = false;      // the voters get groups and weights, which change during the run.
   QuorumGroups groups = {};     // Those of the first configuration files.
   bool has_slow_links = false;  // Every link counts as slow, so the shortcuts of are always taken.
+  // S-309: one bit for each machine whose connections come from a shared, unlisted address, as behind NAT or a proxy.
+  std::uint64_t nat_machines = 0;
 
   raft::Timing timing;
   Term first_term{};  // F-405: the initial members start in this term, as if the cluster were very old.
@@ -110,6 +112,10 @@ struct Knobs {
     limits.tail_entries_max = 10;
   }
   [[nodiscard]] bool lets_users_reconfig() const { return spares > 0 && scenario != Scenario::files && !is_routine; }
+  // A peer finds a machine behind NAT by dialing it. With spare machines, some peer may have no address to dial.
+  [[nodiscard]] bool is_behind_nat(NodeId id) const {
+    return spares == 0 && !is_routine && (nat_machines >> raw(id) & 1U) != 0;
+  }
   [[nodiscard]] bool runs_bootstrap() const { return scenario >= Scenario::bootstrap; }
   // Returns how long a healthy cluster may take to answer: ten round trips and flushes, plus a heartbeat interval
   // (I-402).
@@ -135,5 +141,7 @@ void draw_loops(std::uint64_t seed, bool has_users, Knobs& knobs);
 // Makes some runs begin with a term just below 2^31, 2^32 or 2^47, to expose overflows. 2^47 is near the highest term
 // that a new server accepts (F-405, R-216).
 void draw_first_term(std::uint64_t seed, Knobs& knobs);
+// Puts some or all machines behind NAT in some runs with faults (S-309).
+void draw_nat(std::uint64_t seed, Knobs& knobs);
 
 }  // namespace quorate::sim
