@@ -10,6 +10,23 @@ import { test } from "node:test";
 import { launch, open } from "./browser.js";
 import { logIn, startCluster } from "./cluster.js";
 
+test("behind a proxy, the console says why it needs a login, and works with one", async (context) => {
+  const cluster = await startCluster({ servers: 1, settings: ["forceSync=no"] });
+  context.after(() => cluster.stop());
+  const browser = await launch();
+  context.after(() => browser.close());
+  const page = await open(browser, cluster.url(), { extraHTTPHeaders: { "X-Forwarded-For": "192.0.2.7" } });
+  await page.getByText("From another machine or through a proxy").waitFor();
+  await page.getByRole("main").getByRole("button", { name: "Log in" }).click();
+  const dialog = page.getByRole("dialog", { name: "Log in" });
+  await dialog.getByLabel("User").fill("super");
+  await dialog.getByLabel("Password").fill(cluster.password);
+  await dialog.getByRole("button", { name: "Log in" }).click();
+  await page.getByRole("link", { name: "Data" }).click();
+  await page.getByRole("main").getByText("zookeeper").first().waitFor();
+  assert.deepEqual(page.problems, []);
+});
+
 test("every page asks for a login, and offers the enforced scheme first", async (context) => {
   const directory = mkdtempSync(join(tmpdir(), "quorate-login-"));
   context.after(() => rmSync(directory, { recursive: true }));

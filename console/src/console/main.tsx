@@ -37,18 +37,10 @@ function LoginRequired(): JSX.Element {
   return (
     <div class="card empty">
       <h1>This server requires a login</h1>
-      {login?.user === null ? (
-        <button class="primary" onClick={askForLogin}>
-          Log in
-        </button>
-      ) : (
-        <>
-          <p>{login?.reason}</p>
-          <button class="primary" onClick={askForLogin}>
-            Use another login
-          </button>
-        </>
-      )}
+      <p>{login?.reason}</p>
+      <button class="primary" onClick={askForLogin}>
+        {login?.user === null ? "Log in" : "Use another login"}
+      </button>
     </div>
   );
 }

@@ -198,7 +198,7 @@ Histogram PrometheusExporter::recent(const std::string& name, const Histogram& a
 }
 
 std::string PrometheusExporter::scrape(const Snapshot& snapshot, const ProcessStatus& process,
-                                       std::span<const std::string> wanted, MonoTime now) {
+                                       std::span<const std::string> wanted, MonoTime now, bool names_paths) {
   Exposition out(wanted);
   export_process(process, out);
   export_heap(process, snapshot.server, out);
@@ -216,7 +216,9 @@ std::string PrometheusExporter::scrape(const Snapshot& snapshot, const ProcessSt
   }
   if (snapshot.metrics) {
     export_storage_and_latency(*snapshot.metrics, snapshot.directories, out);
-    export_high_counters(*snapshot.metrics, out);
+    if (names_paths) {
+      export_high_counters(*snapshot.metrics, out);
+    }
   }
   return out.text();
 }

@@ -40,9 +40,9 @@ class PrometheusExporter {
   static constexpr std::int64_t window_step_ms = 300'000;
 
   // `snapshot` has metrics and directories, unless the server is still starting. If `wanted` is not empty, only the
-  // families and samples with those names are written.
+  // families and samples with those names are written. Those that name a znode are written only if `names_paths`.
   [[nodiscard]] std::string scrape(const Snapshot& snapshot, const ProcessStatus& process,
-                                   std::span<const std::string> wanted, MonoTime now);
+                                   std::span<const std::string> wanted, MonoTime now, bool names_paths = false);
 
  private:
   struct Window {

@@ -60,7 +60,7 @@ Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOption
     return std::unexpected(target.error());
   }
   std::string reasons = "no server answered:";
-  std::string unknown;
+  std::string common;  // An error that is not about one server, and says more than the list of reasons.
   for (const std::string& server : backup::named_servers(*target)) {
     Result<ApiAnswer> answer = ask_admin(command, backup::AdminPort::find(*target, server), request);
     if (answer ? !answer->json.contains("message") : answer.error().code == ErrorCode::invalid) {
@@ -68,16 +68,19 @@ Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOption
     }
     const std::string why = answer ? text_at(answer->json, "message") : answer.error().message;
     const std::string code = answer ? text_at(answer->json, "error") : "";
-    if (request.body && code == "LoginRequired" && !why.contains("certificate") && !why.contains("SASL")) {
-      return failure(ErrorCode::refused, why + " Use --auth USER:PASSWORD.");
+    if (code == "LoginRequired" && !why.contains("certificate") && !why.contains("SASL")) {
+      common = why + " Use --auth USER:PASSWORD.";
+      if (request.body) {
+        break;
+      }
     }
     if (request.body && (code == "Timeout" || code == "NoAuth")) {  // Another server would not do better.
       return failure(ErrorCode::refused, why);
     }
-    unknown = code == "NoSession" ? why : unknown;
+    common = code == "NoSession" ? why : common;
     reasons += fmt::format("{} {}: {}", reasons.ends_with(':') ? "" : ";", server, why);
   }
-  return failure(ErrorCode::refused, unknown.empty() ? reasons : unknown);
+  return failure(ErrorCode::refused, common.empty() ? reasons : common);
 }
 
 int print_answer(std::string_view command, const ReportOptions& options, const Result<ApiAnswer>& answer,

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "programs/cli/admin_client/admin_port.hpp"
 #include "programs/cli/connect/four_letter_word.hpp"
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/connect/text.hpp"
@@ -59,7 +60,8 @@ void add_unseen(ServerReports& reports, const ServerReports& more) {
 }
 
 // Returns this server's admin port, and then the same port of the other listed hosts, in the syntax of --admin.
-std::vector<std::string> admin_ports_of(const server::Config& config, bool is_running) {
+std::vector<std::string> admin_ports_of(const server::Config& config, const ConnectionOptions& connection,
+                                        bool is_running) {
   const auto port = std::ranges::find_if(config.admin.ports, &server::HttpPortConfig::has_commands);
   std::vector<std::string> ports;
   if (port == config.admin.ports.end()) {
@@ -72,8 +74,12 @@ std::vector<std::string> admin_ports_of(const server::Config& config, bool is_ru
   const bool is_everywhere = port->host.empty() || formats::is_wildcard(port->host);
   const formats::ServerLine* const own = config.cluster.find(config.node);
   if (is_running) {
+    // Certificates and Kerberos need the server's name, but only loopback answers without a login (W-701).
+    const Result<ClusterTarget> target = backup::find_admin_target(connection);
+    const bool needs_name =
+        port->security == server::HttpPortConfig::Security::tls || (target && backup::has_login(*target));
     const bool has_name = own != nullptr && !formats::is_wildcard(own->addresses.front().host);
-    add(!is_everywhere ? port->host : has_name ? own->addresses.front().host : "127.0.0.1");
+    add(!is_everywhere ? port->host : needs_name && has_name ? own->addresses.front().host : "127.0.0.1");
   }
   // If the port is only for this machine, the same number on another host may belong to any program.
   for (const formats::ServerLine& line : config.cluster.servers) {
@@ -157,7 +163,8 @@ Result<void> ask_servers(const ReportOptions& options, const server::Config* loc
   found.reports = host::listed_reports(local->cluster.servers, local->node);
   ConnectionOptions connection = options.connection;
   const bool is_named = !connection.admin.empty() || !connection.servers.empty() || connection.up_directory;
-  for (const std::string& port : is_named ? std::vector{connection.admin} : admin_ports_of(*local, is_running)) {
+  for (const std::string& port :
+       is_named ? std::vector{connection.admin} : admin_ports_of(*local, options.connection, is_running)) {
     connection.admin = port;
     Result<ApiAnswer> answer = ask_any_admin("doctor", connection, request);
     if (!answer && answer.error().code == ErrorCode::invalid) {

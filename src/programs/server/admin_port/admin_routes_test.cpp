@@ -52,5 +52,35 @@ TEST(AdminRoutes, every_route_is_classified_by_what_it_shows) {
   EXPECT_EQ(router.routes().size(), expected.size());
 }
 
+TEST(AdminRoutes, znodes_need_a_login_unless_the_caller_is_local) {  // W-701
+  Config config;
+  const LoopLink loop;
+  const LoginRules rules(config, loop);
+  const auto may = [&rules](Access access, const char* peer, const char* header = "accept") {
+    net::http::Request request;
+    request.peer_host = peer;
+    request.headers.push_back({.name = header, .value = "127.0.0.1"});
+    return !rules.refusal(access, anonymous_caller(request));
+  };
+  for (const char* peer : {"127.0.0.1", "127.0.1.1", "::1"}) {
+    EXPECT_TRUE(may(Access::znodes, peer)) << peer;
+    for (const char* header : {"forwarded", "x-forwarded-for", "x-forwarded-proto", "x-real-ip", "via"}) {
+      EXPECT_FALSE(may(Access::znodes, peer, header)) << header;
+    }
+  }
+  for (const char* peer : {"10.0.0.1", "fe80::1", ""}) {
+    EXPECT_FALSE(may(Access::znodes, peer)) << peer;
+    EXPECT_FALSE(may(Access::znodes, peer, "x-forwarded-for")) << peer;
+    EXPECT_TRUE(may(Access::clients, peer) && may(Access::anyone, peer)) << peer;
+  }
+  const Caller ann{.ip = "10.0.0.1", .identity = replica::VerifiedIdentity{.scheme = "digest", .id = "ann:hash"}};
+  EXPECT_FALSE(rules.refusal(Access::znodes, ann));
+
+  config.admin.allows_anonymous_reads = true;
+  EXPECT_TRUE(may(Access::znodes, "10.0.0.1"));
+  config.enforced_schemes = {"sasl"};
+  EXPECT_FALSE(may(Access::znodes, "10.0.0.1"));
+}
+
 }  // namespace
 }  // namespace quorate::server

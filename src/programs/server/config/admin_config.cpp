@@ -6,6 +6,7 @@
 #include "programs/server/config/config_values.hpp"
 #include "replicated_log/formats/server_line.hpp"
 #include "support/base/text.hpp"
+#include "support/net/address.hpp"
 
 namespace quorate::server {
 
@@ -27,6 +28,7 @@ class AdminConfigReader {
     config_.x509_super_user = values_.text("X509AuthenticationProvider.superUser");
     config_.is_snapshot_enabled = values_.is_true("admin.snapshot.enabled");
     config_.has_console = values_.is_true("admin.enableConsole");
+    config_.allows_anonymous_reads = values_.is_true("admin.anonymousReads");
     config_.console_hosts = split_list(values_.text("admin.consoleHosts"));
     for (const std::string& host : config_.console_hosts) {
       if (host.find_first_of(":/* ") != std::string::npos) {
@@ -127,6 +129,12 @@ class AdminConfigReader {
     if (values_.text("admin.serverAddress").empty()) {
       port.host = "127.0.0.1";  // An empty value, as from an unset template variable, must not expose the port.
     }
+    if (is_beyond_loopback(port.host) && !is_given("admin.anonymousReads")) {
+      report(
+          Finding::Severity::note, "admin.serverAddress",
+          " gives other machines the probes, metrics and status commands. For znodes and sessions they need a login; "
+          "see admin.anonymousReads");
+    }
     if (values_.number("admin.serverPort") < 0) {  // It asks for no port, so the default must not take its place.
       report(Finding::Severity::error, "admin.serverPort",
              " is negative; to open no admin port, add admin.enableServer=false");
@@ -226,6 +234,11 @@ class AdminConfigReader {
 };
 
 }  // namespace
+
+bool is_beyond_loopback(const std::string& host) {
+  const std::optional<net::Address> address = net::parse_address(host, 0);
+  return address ? !address->is_loopback() : lower(host) != "localhost";
+}
 
 AdminConfig read_admin_config(const GivenValues& values, std::vector<Finding>& findings) {
   return AdminConfigReader(values, findings).read();

@@ -15,6 +15,9 @@ namespace quorate::server {
 class GivenValues;
 struct Finding;
 
+// Whether other machines may reach a port on `host`. No name is looked up, so every name but localhost counts.
+[[nodiscard]] bool is_beyond_loopback(const std::string& host);
+
 struct HttpPortConfig {
   enum class Security : std::uint8_t { plaintext, tls, both };
   std::string setting;  // The name of the setting that gives the port number, for messages.
@@ -34,6 +37,7 @@ struct AdminConfig {
   std::string x509_super_user;  // The subject of the super user's certificate, or empty.
   bool is_snapshot_enabled = true;
   bool has_console = true;
+  bool allows_anonymous_reads = false;  // Also for callers that are not local.
   // Names that the console accepts in the Host header, besides the server's own.
   std::vector<std::string> console_hosts;
   std::string cluster_name;

@@ -1,5 +1,6 @@
 #include "programs/server/config/admin_config.hpp"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <string>
@@ -29,6 +30,21 @@ TEST(AdminConfig, the_admin_port_is_on_loopback_unless_it_is_told_otherwise) {
   EXPECT_EQ(http_ports_of("admin.serverAddress=\n"), "127.0.0.1:8080+commands");
   EXPECT_EQ(http_ports_of("admin.serverAddress=0.0.0.0\nadmin.serverPort=9\n"), ":9+commands");
   EXPECT_EQ(http_ports_of("admin.enableServer=false\nadmin.forceHttps=true\n"), "");
+}
+
+TEST(AdminConfig, a_published_admin_port_is_told_that_reads_need_a_login) {  // W-701
+  const auto is_told = [](const std::string& lines) {
+    const ConfigReading reading = read_config(
+        {.file_name = "zoo.cfg", .file_text = "dataDir=/d\nclientPort=2181\n" + lines, .flags = {}, .read_file = {}});
+    return std::ranges::any_of(reading.findings,
+                               [](const Finding& each) { return each.text.contains("need a login"); });
+  };
+  EXPECT_TRUE(is_told("admin.serverAddress=0.0.0.0\n"));
+  EXPECT_TRUE(is_told("admin.serverAddress=zk1\n"));
+  EXPECT_FALSE(is_told(""));
+  EXPECT_FALSE(is_told("admin.serverAddress=::1\n"));
+  EXPECT_FALSE(is_told("admin.serverAddress=0.0.0.0\nadmin.enableServer=false\n"));
+  EXPECT_FALSE(is_told("admin.serverAddress=0.0.0.0\nadmin.anonymousReads=true\n"));
 }
 
 TEST(AdminConfig, the_metrics_port_opens_for_the_provider_or_its_port) {

@@ -147,6 +147,8 @@ constexpr std::array admin_rows = std::to_array<Setting>({
     {"admin.commandURL", "", Kind::text, "/commands", 0, 0, "", Effect::active, "The path of the admin commands."},
     {"admin.enableConsole", "", Kind::boolean, "true", 0, 0, "", Effect::active,
      "false: do not serve the web console and /api/v1/, which show znodes.", false, Protection::when_false},
+    {"admin.anonymousReads", "", Kind::boolean, "false", 0, 0, "", Effect::active,
+     "true: other machines may [read znodes on the admin port](security.md#login-rules-on-the-admin-port) without a login. Quorate only."},
     {"admin.consoleHosts", "", Kind::text, "", 0, 0, "list", Effect::active,
      "Host names for the console, besides IP addresses and the servers' own names."},
     {"admin.clusterName", "", Kind::text, "", 0, 0, "", Effect::active,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "support/net/address.hpp"
 #include "support/net/http/request_parser.hpp"
 #include "support/net/time_text.hpp"
 
@@ -54,6 +55,16 @@ std::optional<std::string_view> Request::header(std::string_view name) const {
 
 std::optional<std::string_view> Request::parameter(std::string_view name) const {
   return find_field(query, name);
+}
+
+// The address in a proxy's header is never believed, because any sender can write one. The patterns cover Forwarded,
+// X-Forwarded-For, X-Real-IP, True-Client-IP and their many relatives.
+bool Request::is_local() const {
+  const auto is_of_proxy = [](const Field& field) {
+    return field.name.contains("forwarded") || field.name.ends_with("-ip") || field.name == "via";
+  };
+  const std::optional<Address> peer = parse_address(peer_host, 0);
+  return peer && peer->is_loopback() && std::ranges::none_of(headers, is_of_proxy);
 }
 
 bool parse_target(std::string_view target, Request& into) {

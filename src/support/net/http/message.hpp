@@ -35,6 +35,8 @@ struct Request {
   // The first value with that name. Header names are given in lower case.
   [[nodiscard]] std::optional<std::string_view> header(std::string_view name) const;
   [[nodiscard]] std::optional<std::string_view> parameter(std::string_view name) const;
+  // Whether the sender is on this machine: the peer has a loopback address, and no header shows that it is a proxy.
+  [[nodiscard]] bool is_local() const;
 };
 
 // Fills `path` and `query` from a request target. Returns false if the target is malformed.

@@ -16,6 +16,7 @@ namespace quorate::http_api {
 // The sender of a request to the admin port. Without a login, its only identity is world:anyone.
 struct Caller {
   std::string ip;
+  bool is_local = false;  // See net::http::Request::is_local().
   std::optional<replica::VerifiedIdentity> identity = std::nullopt;
   bool has_client_certificate = false;  // Independent of the login. Only the server reads it.
   bool is_operator = false;             // `quorate access` had made the login an operator when the request arrived.

@@ -10,7 +10,7 @@ namespace quorate::http_api {
 enum class Access : std::uint8_t {
   anyone,      // No login is needed. The route must show no znode path or data.
   clients,     // Callers that the client port would serve. The route must show no znode path or data.
-  znodes,      // The route shows or changes znodes. If remote clients need a login, every caller needs one.
+  znodes,      // The route shows or changes znodes. Only a local caller may do without a login (W-701).
   super_user,  // An admin command that changes the server or copies its data.
 };
 

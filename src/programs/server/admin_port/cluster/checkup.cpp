@@ -15,16 +15,9 @@
 #include "replicated_log/node/common/server_list.hpp"
 #include "replicated_log/node/state/clock_keeper.hpp"
 #include "support/base/text.hpp"
-#include "support/net/address.hpp"
 
 namespace quorate::server {
 namespace {
-
-// No name is looked up on the loop, so every name but localhost counts as reachable from elsewhere.
-bool is_beyond_loopback(const std::string& host) {
-  const std::optional<net::Address> address = net::parse_address(host, 0);
-  return address ? !address->is_loopback() : lower(host) != "localhost";
-}
 
 bool has_open_peer_port(const Config& config) {
   const formats::ServerLine* own = config.cluster.find(config.node);

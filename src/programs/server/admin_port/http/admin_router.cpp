@@ -181,7 +181,7 @@ void AdminRouter::run_for_clients(const AdminCommand& command, const Request& re
   }
   // These commands list the paths of all clients.
   const bool needs_operator = command.access == Access::znodes && loop_.access().has_guards();
-  if (!needs_operator && !login_rules_.refusal(command.access, {.ip = request.peer_host}) &&
+  if (!needs_operator && !login_rules_.refusal(command.access, anonymous_caller(request)) &&
       !is_host_refused(request, /*has_login=*/false)) {
     command.handler(request, responder);
     return;

@@ -87,7 +87,7 @@ void Authenticator::identify(const net::http::Request& request, const Receiver& 
     verify(request, "x509", "", then);
   } else if (scheme.empty() || scheme == "basic") {
     const bool is_ignored = scheme == "basic" && web::is_from_browser(request);
-    then(Caller{.ip = request.peer_host, .ignored_login = is_ignored ? basic_ignored_in_browser : ""});
+    then(anonymous_caller(request, is_ignored ? basic_ignored_in_browser : ""));
   } else if (scheme != "bearer") {
     verify(request, scheme, secret, then, {.session_token = session_token});
   } else if (auto identity = logins_.find(secret, net::monotonic_now());
@@ -127,10 +127,10 @@ void Authenticator::identify_in_session(const net::http::Request& request, std::
 
 // HTTP Basic does not name a ZooKeeper scheme, so the password is tried for both SASL and digest, which counts as one
 // attempt. A proxy in front of the port may pass on the header of its own login. Therefore an unknown user is treated
-// as anonymous, unless the server requires a login.
+// as anonymous, unless this caller needs a login.
 void Authenticator::verify_basic(const net::http::Request& request, const std::string& secret,
                                  std::string_view session_token, const Receiver& then) {
-  const Caller anonymous{.ip = request.peer_host, .ignored_login = basic_ignored_for_user};
+  const Caller anonymous = anonymous_caller(request, basic_ignored_for_user);
   const std::string user = secret.substr(0, secret.find(':'));
   const bool is_ours = config_.super_digest.starts_with(user + ":") ||
                        (config_.sasl && config_.sasl->server.password_of(user)) ||
@@ -184,7 +184,7 @@ void Authenticator::verify_by_acls(const Caller& caller, std::size_t bytes, cons
       // they are accepted.
       wait_until(passwords_.digest_turn(caller.ip, id, now), bytes, [then, caller] { then(caller); });
     } else if (found && *found == Match::unknown_user && ignores_unknown) {
-      then(Caller{.ip = caller.ip, .ignored_login = basic_ignored_for_user});
+      then(Caller{.ip = caller.ip, .is_local = caller.is_local, .ignored_login = basic_ignored_for_user});
     } else {
       // An attempt that cannot be checked is a failure too, because it shows that the password is not the super user's.
       wait_until(passwords_.turn(caller.ip, true, now), bytes,

@@ -46,6 +46,7 @@ void describe_login(AdminRouter& router, const ApiCall& call, std::string_view t
   std::vector<std::string_view> schemes = login_schemes(router.config());
   const auto sufficient = std::ranges::find_if(schemes, [&](std::string_view scheme) {
     const Caller with_scheme{.ip = caller.ip,
+                             .is_local = caller.is_local,
                              .identity = replica::VerifiedIdentity{.scheme = std::string(scheme), .id = {}},
                              .has_client_certificate = scheme == "x509"};
     return !router.login_rules().refusal(Access::znodes, with_scheme);
@@ -121,14 +122,14 @@ void dispatch_api_call(AdminRouter& router, const Request& request, const Respon
   } else if (!call.fault().empty()) {
     call.fail(400, "BadArguments", call.fault());
   } else if (name == "logout") {
-    identify(router, request, call,
-             [&router, token = std::string(authorization_of(request).second)](const ApiCall& known) {
-               if (known.caller().identity) {
-                 router.authenticator().logins().remove(token);
-                 router.api_host().audit(known.caller(), "logout", true, "");
-               }
-               describe_login(router, known.with_caller({.ip = known.caller().ip}));
-             });
+    identify(
+        router, request, call, [&router, token = std::string(authorization_of(request).second)](const ApiCall& known) {
+          if (known.caller().identity) {
+            router.authenticator().logins().remove(token);
+            router.api_host().audit(known.caller(), "logout", true, "");
+          }
+          describe_login(router, known.with_caller({.ip = known.caller().ip, .is_local = known.caller().is_local}));
+        });
   } else if (is_post) {
     log_in(router, request, call);
   } else {

@@ -5,14 +5,17 @@
 
 #include "programs/server/config/client_tls_config.hpp"
 #include "programs/server/tls/certificate_login.hpp"
-#include "support/net/address.hpp"
 #include "support/net/tls/client_trust.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 
 namespace quorate::server {
 
+Caller anonymous_caller(const net::http::Request& request, std::string_view ignored_login) {
+  return {.ip = request.peer_host, .is_local = request.is_local(), .ignored_login = ignored_login};
+}
+
 Caller LoginRules::caller_of(const net::http::Request& request, std::optional<replica::VerifiedIdentity> login) const {
-  Caller caller{.ip = request.peer_host, .identity = std::move(login)};
+  Caller caller{.ip = request.peer_host, .is_local = request.is_local(), .identity = std::move(login)};
   if (!request.client_chain.empty() &&
       (remote_clients_need_certificates() || std::ranges::count(config_.enforced_schemes, "x509") > 0)) {
     const net::tls::ContextPtr context = loop_.client_ports().tls;
@@ -70,18 +73,33 @@ std::optional<HttpRefusal> LoginRules::refusal(Access access, const Caller& call
   if (access == Access::anyone) {
     return std::nullopt;
   }
-  const std::optional<net::Address> address = net::parse_address(caller.ip, 0);
-  // A caller on loopback may be a proxy for remote ones, so it sees znodes only with a login.
+  if (std::optional<HttpRefusal> of_client_port = refusal_of_client_port(access, caller)) {
+    return of_client_port;
+  }
+  if (access == Access::znodes && !caller.identity && !caller.is_local && !config_.admin.allows_anonymous_reads) {
+    return HttpRefusal{
+        401, "LoginRequired",
+        "From another machine or through a proxy, this requires a login. Log in as the super user, or as "
+        "a user whom an ACL or a grant names; docs/console.md#logging-in shows how to add one. Reads need "
+        "no login on the server's loopback address, or with admin.anonymousReads=true."};
+  }
+  return std::nullopt;
+}
+
+std::optional<HttpRefusal> LoginRules::refusal_of_client_port(Access access, const Caller& caller) const {
+  // A local caller may be a proxy that does not say so, and therefore sees znodes only with a login.
   const bool may_use_plain_port =
-      config_.has_plain_port && address && address->is_loopback() && (caller.identity || access != Access::znodes);
+      config_.has_plain_port && caller.is_local && (caller.identity || access != Access::znodes);
   const bool lacks_certificate =
       remote_clients_need_certificates() && !may_use_plain_port && !caller.has_client_certificate && !caller.is_super();
   if (!lacks_certificate && has_enforced_scheme(caller)) {
     return std::nullopt;
   }
   if (!caller.identity) {
-    return HttpRefusal{401, "LoginRequired",
-                       "This server requires a login. Send the header Authorization with a scheme that clients need."};
+    return HttpRefusal{
+        401, "LoginRequired",
+        "This server requires a login of a scheme that its clients need. A program sends it in the header "
+        "Authorization."};
   }
   if (!lacks_certificate && std::ranges::count(config_.enforced_schemes, "sasl") > 0) {
     return HttpRefusal{403, "LoginRequired",

@@ -2,6 +2,7 @@
 
 #include <expected>
 #include <optional>
+#include <string_view>
 
 #include "programs/server/admin_port/http/loop_link.hpp"
 #include "programs/server/config/config.hpp"
@@ -11,8 +12,12 @@
 
 namespace quorate::server {
 
-// Applies the client port's login rules to callers of the admin port, so that they cannot bypass enforced
-// authentication or a requirement for client certificates.
+// The sender of `request` without a login. See Caller for `ignored_login`.
+[[nodiscard]] Caller anonymous_caller(const net::http::Request& request, std::string_view ignored_login = {});
+
+// Decides who may use the routes of the admin port. That port is often published for monitoring alone, so it shows
+// remote callers no znodes without a login. The client port's login rules apply too, so that callers cannot bypass
+// enforced authentication or a requirement for client certificates.
 class LoginRules {
  public:
   LoginRules(const Config& config, const LoopLink& loop) : config_(config), loop_(loop) {}
@@ -33,6 +38,7 @@ class LoginRules {
   [[nodiscard]] std::optional<HttpRefusal> refusal(Access access, const Caller& caller) const;
 
  private:
+  [[nodiscard]] std::optional<HttpRefusal> refusal_of_client_port(Access access, const Caller& caller) const;
   [[nodiscard]] bool remote_clients_need_certificates() const;
   [[nodiscard]] bool has_enforced_scheme(const Caller& caller) const;
 

@@ -101,19 +101,23 @@ void add_metrics_route(AdminRouter& router) {
   const auto exporter = std::make_shared<admin::PrometheusExporter>();
   const admin::ProcessStatus constant{.start_seconds = raw(net::wall_now()) / 1000,
                                       .memory_limit_bytes = usable_memory()};
-  router.add_to_all_ports(
-      "/metrics", [&router, exporter, gauge, constant](const Request& request, const Responder& responder) {
-        admin::ProcessStatus process = constant;
-        process.disks = gauge->read();
-        process.backup_seconds = *router.backup_seconds();
-        process.backup_failure_seconds = router.backup_failure_seconds();
-        const auto answer = [exporter, process, responder,
-                             wanted = all_parameters(request, "name[]")](const admin::Snapshot& snapshot) {
-          responder.send({.content_type = "text/plain; version=0.0.4; charset=utf-8",
-                          .body = exporter->scrape(snapshot, measure_process(process), wanted, net::monotonic_now())});
-        };
-        router.with_status({.metrics = true, .directories = true}, answer);
-      });
+  router.add_to_all_ports("/metrics", [&router, exporter, gauge, constant](const Request& request,
+                                                                           const Responder& responder) {
+    admin::ProcessStatus process = constant;
+    process.disks = gauge->read();
+    process.backup_seconds = *router.backup_seconds();
+    process.backup_failure_seconds = router.backup_failure_seconds();
+    // A scrape has no login, and a label with a path shows a znode.
+    const bool names_paths = !router.login_rules().refusal(Access::znodes, anonymous_caller(request)) &&
+                             !router.is_host_refused(request, /*has_login=*/false);
+    const auto answer = [exporter, process, responder, names_paths,
+                         wanted = all_parameters(request, "name[]")](const admin::Snapshot& snapshot) {
+      responder.send(
+          {.content_type = "text/plain; version=0.0.4; charset=utf-8",
+           .body = exporter->scrape(snapshot, measure_process(process), wanted, net::monotonic_now(), names_paths)});
+    };
+    router.with_status({.metrics = true, .directories = true}, answer);
+  });
 }
 
 void add_probe_route(AdminRouter& router, const std::string& path, admin::Probe probe) {

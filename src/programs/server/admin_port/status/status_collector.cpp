@@ -24,17 +24,6 @@ namespace {
 
 constexpr std::size_t unpaused_words_max = 64;
 
-// Metrics are served without a login, so they name only paths that an anonymous client could list.
-void gather_high_counters(const Config& config, const tree::Tree& tree, admin::Metrics& metrics) {
-  const bool needs_login = !config.enforced_schemes.empty() ||
-                           (config.client_tls && config.client_tls->tls.client_auth == net::tls::ClientAuth::need);
-  metrics.high_counter_count = tree.high_counter_count();
-  metrics.high_counters = tree.high_counters();
-  for (tree::HighCounter& counter : metrics.high_counters) {
-    counter.is_visible = counter.is_visible && !needs_login;
-  }
-}
-
 void reset_front(replica::Front& front, admin::Effect effect) {
   if (effect == admin::Effect::reset_server_statistics) {
     front.reset_stats();
@@ -332,7 +321,9 @@ std::unique_ptr<admin::Metrics> StatusCollector::gather_metrics(const replica::F
   metrics->is_disk_slow = sources_.is_disk_slow && sources_.is_disk_slow();
   gather_tls(sources_.clients.tls(), *metrics);
   if (sources_.replica.is_complete()) {
-    gather_high_counters(config_, sources_.replica.tree(), *metrics);
+    metrics->high_counter_count = sources_.replica.tree().high_counter_count();
+    // Metrics are served without a login, so they name only paths that an anonymous client could list.
+    metrics->high_counters = sources_.replica.tree().high_counters();
   }
   return metrics;
 }
