@@ -171,7 +171,7 @@ class Source:
         return server, done.stderr + loaded.stderr
 
     def export(self):
-        said = quorate(self.options, "export", self.home / "whole", self.home / "exported")
+        said = quorate(self.options, "export", self.home / "whole", self.home / "exported", "--drop-protection")
         return servers.ZooKeeper({}, self.home / "exported").start(), said
 
 
@@ -193,18 +193,19 @@ def column(source, head, cells):
 
 
 def later_changes_are_named(source):
-    """A restore to the time before the rules opens the tree, whether the backup is older or newer."""
+    """A restore to the time before the rules keeps the restrictions, whether the backup is older or newer."""
     before = synced(source.first).exists("/app").body[0].czxid
     for backup in ("early", "late"):
         server, said = source.recover("restore", backup, f"before-{backup}", "--history", source.home / "whole/history",
                                       "--to", before)
         try:
-            check("There are no rules" in source.run("access", "list", server=server), "rules of a later time")
+            rules = source.run("access", "list", server=server)
+            check(all(word in rules for word in ("sasl:gone", "/closed", "/team")) and "deputy" not in rules, rules)
         finally:
             server.destroy()
-        check("revoked sasl:gone" in said and "closed /closed" in said and "0.6.0" not in said, said)
+        check("revoked sasl:gone" in said and "access operator sasl:deputy" in said and "0.6.0" not in said, said)
     said = quorate(source.options, "rescue", source.home / "old", source.home / "without", "--yes")
-    check("0 rules" in said and "revocations that came after" in said, said)
+    check("0 rules" in said and "Changes after zxid" in said, said)
 
 
 def main():

@@ -159,7 +159,8 @@ constexpr auto exit_codes = std::to_array<ExitCodes>({
      "invalid arguments; 3 nothing to import, or the directory is unusable or in use; 21 ZooKeeper's files are "
      "damaged"},
     {"export",
-     "0 success; 1 nothing to export, --log-dir is missing, or the output's version-2 is not empty; 2 invalid "
+     "0 success; 1 nothing to export, --log-dir is missing, the output's version-2 is not empty, or ZooKeeper would "
+     "open what access rules protect; 2 invalid "
      "arguments; 3 a directory is unusable or in use; 21 damaged data; 23 data from a newer version"},
     {"bench",
      "0 success; 1 no connection, a failed operation, or an unusable --mix, --servers or --server-pid; 2 invalid "
