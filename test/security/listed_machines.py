@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Without a secret, only a listed machine is a member (S-309): a copy is refused, and NAT, proxies and one-way links work.
+"""Without a secret, only a listed machine is a member (S-309): copies are refused, and NAT and proxies work.
 
 Each server runs in a network namespace of its own, on a bridge that only this test can reach.
 """
@@ -182,7 +182,8 @@ def copies_are_refused(options, arrange):
 
         waiting.until(are_refused, 30, "the copies learn why they are refused", every=0.2)
         check(members[0].has_logged(REFUSAL), "the members do not log the refusal")
-        check(not servers.files_hold([path for path in empty.data.rglob("*") if path.is_file()], SECRET), "the copy has data")
+        files = [path for path in empty.data.rglob("*") if path.is_file()]
+        check(not servers.files_hold(files, SECRET), "the copy has data")
         serve(*members)
         check(not (members[2].data / "damaged").exists(), "the member has set its data aside")
         are_refused()

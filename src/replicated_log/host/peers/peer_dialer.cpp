@@ -284,21 +284,8 @@ bool PeerDialer::read_answer(Link& link) {
                 formats::within_pin(answer.feature_level, answer.pinned_level));
     return true;
   }
-  // The peer cannot tell yet whether this server has restarted, or is a second process on a copy of its data directory.
-  // Or it has yet to find this server at its listed address. That is normal after a power loss and behind NAT, so retry
-  // soon. The first question is settled when the old links time out, so only the second one can last longer.
   if (verdict == formats::Verdict::contested) {
-    Redial& redial = neighbour.redial[link.lane];
-    redial.put_off.note(clock_.now);
-    const std::int64_t patience_ms = config_.silence_timeout_ms(formats::Lane::control) + peer_handshake_timeout_ms;
-    if (answer.verdict == verdict && redial.put_off.has_lasted(patience_ms, clock_.now)) {
-      give_up(link, fmt::format("it does not find this server at the address that it lists for server {}. {}",
-                                raw(config_.self.server), unlisted_machine_advice));
-      return false;
-    }
-    table_.close(link, formats::describe(verdict));
-    redial.backoff_ms = 0;
-    redial.back_off(clock_, contested_backoff_ms);
+    try_again(link, /*is_put_off=*/answer.verdict == verdict);
     return false;
   }
   // Nothing else is concluded from a server that cannot join, so that no member is replaced on its account.
@@ -329,6 +316,25 @@ bool PeerDialer::read_answer(Link& link) {
   give_up(link, fmt::format("{}. Remote: {}; local: {}", formats::describe(verdict), formats::describe(answer.sender),
                             formats::describe(config_.self)));
   return false;
+}
+
+// One side cannot tell yet whether the other has restarted, or is a second process on a copy of its data directory. Or
+// the peer has yet to find this server at its listed address. That is normal after a power loss and behind NAT, so
+// retry soon. The first question is settled when the old links time out, so only the second one can last longer.
+void PeerDialer::try_again(Link& link, bool is_put_off) {
+  Redial& redial = table_.find(link.peer)->redial[link.lane];
+  if (is_put_off) {
+    redial.put_off.note(clock_.now);
+  }
+  const std::int64_t patience_ms = config_.silence_timeout_ms(formats::Lane::control) + peer_handshake_timeout_ms;
+  if (is_put_off && redial.put_off.has_lasted(patience_ms, clock_.now)) {
+    give_up(link, fmt::format("it does not find this server at the address that it lists for server {}. {}",
+                              raw(config_.self.server), unlisted_machine_advice));
+    return;
+  }
+  table_.close(link, formats::describe(formats::Verdict::contested));
+  redial.backoff_ms = 0;
+  redial.back_off(clock_, contested_backoff_ms);
 }
 
 void PeerDialer::give_up(Link& link, std::string_view why) {

@@ -55,6 +55,8 @@ class PeerDialer {
   void start_lookup(Neighbour& neighbour);
   void use_addresses(Neighbour& neighbour, const Lookup::Addresses& addresses);
   void on_connect_failed(Neighbour& neighbour, formats::Lane lane, const net::Address& address, const Error& error);
+  // `is_put_off` says that the peer, rather than this server, has asked for another attempt.
+  void try_again(Link& link, bool is_put_off);
   void give_up(Link& link, std::string_view why);
   void close_refused(Link& link, std::string_view why);
 

@@ -25,7 +25,9 @@ PeerScreen::Trust PeerScreen::judge(const Link& link, NodeId id, const PeerTable
         std::ranges::count(neighbour->addresses, source, &net::Address::host) > 0) {
       return Trust::listed_address;
     }
-    std::erase(hosts, neighbour->peer.host);
+    // A server behind a proxy lists itself on loopback, and that line may reach the log. It does not name this machine.
+    std::erase_if(hosts,
+                  [&](const std::string& host) { return host == neighbour->peer.host || link.address.is_loopback(); });
   }
   for (const std::string& host : hosts) {
     const auto addresses = names_.addresses_of(host, clock_.now);

@@ -90,12 +90,15 @@ TEST(peer_screen, a_later_start_elsewhere_does_not_disturb_the_member) {
   EXPECT_TRUE(copy.events.empty());
 }
 
-TEST(peer_screen, accepts_any_listed_host_of_a_server_that_cannot_be_dialed) {
+TEST(peer_screen, accepts_any_listed_host_but_loopback_for_a_server_that_is_dialed_elsewhere) {
   const auto hosts = [](NodeId) { return std::vector<std::string>{"127.0.0.12", "::ffff:127.0.0.1"}; };
   PeerNode one(PeerPortConfig{.self = testing::identity_of(1), .hosts_of = hosts});
   PeerNode two(testing::identity_of(2));
   one.know({absent_second()});
   two.know({one.as_peer()});
+  keep_trying({&one, &two});
+  EXPECT_TRUE(one.events.empty());
+  one.know({absent_second("")});
   EXPECT_TRUE(run_until({&one, &two}, [&] { return one.is_connected(two) && two.is_connected(one); }));
 }
 

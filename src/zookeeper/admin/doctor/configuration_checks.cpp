@@ -82,7 +82,7 @@ void check_ports(const Survey& survey, Diagnoses& findings) {
     const char* next_step;
   };
   constexpr auto risks = std::to_array<PortRisk>(
-      {{"peer", critical, "without authentication. Whoever reaches it can act as a member, and read or change all data",
+      {{"peer", critical, "without authentication. Whoever forges a member's messages can read or change all data",
         "Set clusterSecretFile or sslQuorum on all members; docs/peer-security.md shows how, without a stop."},
        {"client", warning, "without TLS and without a required login",
         "Use secureClientPort or enforce.auth.enabled, or limit who can reach the port; see docs/security.md."},
