@@ -44,7 +44,9 @@ struct Options {
   Duration connect_timeout{10'000};  // How long Client::connect() waits for the first session.
 
   std::vector<Credential> credentials{};  // Sent on every connection, before any call.
-  Acl default_acl{AclEntry{}};            // For creates that name none, those of recipes included.
+  // For creates that name none, those of recipes included. If it is empty, a create gets the open ACL, but the znodes
+  // of recipes and the parents of create_with_parents() inherit the ACL of their parent.
+  Acl default_acl{};
   ReadLevel read_level = ReadLevel::server_default;
   bool allow_read_only = false;  // Accept a server that has no leader, and keep looking for one that has.
 

@@ -20,9 +20,10 @@
 
 namespace quorate::zk {
 
-// Client::create(), after creating the missing ancestors as empty persistent znodes with Options::default_acl. `how`
-// applies only to the znode itself, and so does Error::outcome: ancestors stay if it cannot be created.
-// Errors: node_exists, no_node (the chroot), no_children_for_ephemerals, invalid_acl, quota_exceeded.
+// Client::create(), after creating the missing ancestors as empty persistent znodes. They get Options::default_acl, or
+// else the ACL of their parent. `how` applies only to the znode itself, and so does Error::outcome: ancestors stay if
+// it cannot be created. Errors: node_exists, no_node (the chroot), no_children_for_ephemerals, invalid_acl,
+// quota_exceeded.
 Result<Created> create_with_parents(Client& client, std::string_view path, std::string_view data = {},
                                     const CreateOptions& how = {});
 

@@ -144,6 +144,7 @@ void add_editing_commands(CLI::App& app, int& exit_code) {
     command->option("destination", &Arguments::destination, "PATH", "Its new path")->required();
     command->flag("-p,--parents", &Arguments::parents, "Create missing parents");
     command->flag("--no-acl", &Arguments::no_acl, "Leave out the ACLs, so that everybody may do everything");
+    command->flag("--drop-protection", &Arguments::drop_protection, "Accept a new path that grants guard less");
     command->allow_large_requests();
   }
   cp.flag("--no-counters", &Arguments::no_counters, "Do not raise sequence counters");

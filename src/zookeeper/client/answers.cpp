@@ -9,6 +9,8 @@
 #include "zookeeper/wire/zookeeper/client/pages.hpp"
 #include "zookeeper/wire/zookeeper/client/replies.hpp"
 #include "zookeeper/wire/zookeeper/errors.hpp"
+#include "zookeeper/wire/zookeeper/jute.hpp"
+#include "zookeeper/wire/zookeeper/parent_acl.hpp"
 
 namespace quorate::client::answers {
 namespace {
@@ -197,6 +199,8 @@ zk::Result<ServerFacts> server_facts(const Answer& answer) {
         append_item(obstacles, name.substr(name.find(' ') + 1), ", and ");
       } else if (name == wire::wide_counters_fact) {
         facts.has_wide_counters = true;
+      } else if (name == wire::parent_acl_fact) {
+        facts.copies_parent_acls = true;
       } else if (name.starts_with(wire::request_bytes_fact)) {
         facts.request_bytes_max = parse_number<std::size_t>(name.substr(wire::request_bytes_fact.size()));
       }
@@ -207,6 +211,18 @@ zk::Result<ServerFacts> server_facts(const Answer& answer) {
     }
     return facts;
   });
+}
+
+zk::Result<std::string> path_if_any(const Answer& answer) {
+  if (has_failed(answer)) {
+    return error_of(answer);
+  }
+  wire::Reader reader(answer.body);
+  const std::string_view path = reader.read_string();
+  if (!reader.ok()) {
+    return garbled(answer);
+  }
+  return std::string(path.empty() ? path : without_chroot(path, answer.request.chroot_bytes));
 }
 
 zk::Result<zk::NodeAcl> acl(const Answer& answer) {

@@ -23,6 +23,7 @@ zk::Result<std::optional<zk::Stat>> stat_if_any(const Answer& answer);
 zk::Result<zk::Data> data(const Answer& answer);
 zk::Result<zk::Children> children(const Answer& answer);
 zk::Result<ReceivedPage> children_page(const Answer& answer);
+[[nodiscard]] zk::Result<std::string> path_if_any(const Answer& answer);
 // Decodes the server's reply to a getChildren of wire::extensions_path.
 ServerLink::Extensions extensions(const Answer& answer);
 zk::Result<ServerFacts> server_facts(const Answer& answer);

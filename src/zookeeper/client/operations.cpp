@@ -4,7 +4,9 @@
 
 #include "zookeeper/client/answers.hpp"
 #include "zookeeper/client/hosts.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
 #include "zookeeper/tree/common/path.hpp"
+#include "zookeeper/wire/zookeeper/access_requests.hpp"
 #include "zookeeper/wire/zookeeper/client/changes.hpp"
 #include "zookeeper/wire/zookeeper/client/pages.hpp"
 #include "zookeeper/wire/zookeeper/client/requests.hpp"
@@ -44,7 +46,8 @@ std::string unwatched_read(std::string_view path) {
 
 Operations::Operations(const zk::Options& options)
     : chroot_(parse_connect_string(options.servers).value_or(ConnectString{}).chroot),
-      default_acl_(options.default_acl),
+      default_acl_(options.default_acl.empty() ? zk::Acl{zk::AclEntry{}} : options.default_acl),
+      inherits_acls_(options.default_acl.empty()),
       request_bytes_max_(options.max_request_bytes),
       reply_bytes_max_(options.max_reply_bytes) {}
 
@@ -77,7 +80,8 @@ std::string Operations::create_body(Request& request, std::string_view path, Byt
     request.refuse(zk::Code::bad_arguments,
                    std::string(path) + ": the TTL modes need a positive ttl, and the other modes take none");
   }
-  const std::vector<tree::AclEntry> acl = acl_views(how.acl.empty() ? default_acl_ : how.acl);
+  const bool takes_default = how.acl.empty() || (!inherits_acls_ && is_inherited(how.acl));
+  const std::vector<tree::AclEntry> acl = acl_views(takes_default ? default_acl_ : how.acl);
   tree::Stat stat;
   if (imported != nullptr) {
     stat = {.ctime = WallTime{imported->ctime}, .mtime = WallTime{imported->mtime}, .version = imported->version};
@@ -262,6 +266,15 @@ Operation<WholeZnode> Operations::whole_znode(std::string_view path) const {
   Request request = on_path(Opcode::get_znode, path, wire::encode_path);
   request.is_extension = true;
   return {std::move(request), answers::whole_znode};
+}
+
+Operation<std::string> Operations::first_exposed(std::string_view from, std::string_view to) const {
+  Request request{.opcode = Opcode::get_access, .is_extension = true};
+  wire::Writer writer(request.body);
+  writer.write_string(locate(request, from));
+  writer.write_string(wire::copy_query_scheme);
+  writer.write_string(locate(request, to));
+  return {std::move(request), answers::path_if_any};
 }
 
 Operation<ServerFacts> Operations::server_facts() {

@@ -53,6 +53,7 @@ class Operations {
   [[nodiscard]] Operation<zk::ChangePage> changes(std::string_view path, const zk::ChangeQuery& query) const;
   [[nodiscard]] Operation<void> raise_counter(std::string_view path, std::int64_t counter) const;
   [[nodiscard]] Operation<WholeZnode> whole_znode(std::string_view path) const;
+  [[nodiscard]] Operation<std::string> first_exposed(std::string_view from, std::string_view to) const;
   [[nodiscard]] static Operation<ServerFacts> server_facts();
   [[nodiscard]] static Operation<std::vector<zk::Identity>> who_am_i();
   [[nodiscard]] static Operation<void> add_auth(const zk::Credential& credential);
@@ -70,6 +71,7 @@ class Operations {
 
   std::string chroot_;
   zk::Acl default_acl_;
+  bool inherits_acls_;
   std::size_t request_bytes_max_;
   std::size_t reply_bytes_max_;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "zookeeper/client/inherited_acl.hpp"
 #include "zookeeper/client/session_core.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
@@ -102,6 +103,38 @@ void Scope::submit(Operation<T> operation, zk::Callback<T> done, const zk::CallO
   core.submit(std::move(request));
 }
 
+// Leaves the inherited ACLs to the server, which costs no round trip. Once a server has refused that, the session reads
+// the parents' ACLs itself. `encode` makes the request from the operations.
+template <class T, class Encode>
+void Scope::submit_inheriting(std::vector<zk::Op> operations, Encode encode, zk::Callback<T> done,
+                              zk::CallOptions call) {
+  if (!done) {
+    done = [](const zk::Result<T>&) {};
+  }
+  if (session_->reads_parent_acls() && session_->options().default_acl.empty()) {
+    auto send = [this, encode, done = std::move(done), call](const zk::Result<std::vector<zk::Op>>& resolved) mutable {
+      if (resolved) {
+        submit<T>(encode(*resolved), std::move(done), call);
+      } else {
+        done(std::unexpected(resolved.error()));
+      }
+    };
+    resolve_acls(*this, std::move(operations), std::move(send), call);
+    return;
+  }
+  Operation<T> request = encode(operations);
+  auto on_result = [this, operations = std::move(operations), encode, done = std::move(done),
+                    call](zk::Result<T> result) mutable {
+    if (result || result.error().code != zk::Code::invalid_acl || !session_->options().default_acl.empty()) {
+      done(std::move(result));
+      return;
+    }
+    session_->start_reading_parent_acls();
+    submit_inheriting<T, Encode>(std::move(operations), encode, std::move(done), call);
+  };
+  submit<T>(std::move(request), std::move(on_result), call);
+}
+
 template <class T>
 Handle Scope::submit_watched(Operation<T> operation, EventHandler on_event, zk::Callback<T> done,
                              const zk::CallOptions& call) {
@@ -140,7 +173,14 @@ void Scope::cancel(Handle handle) {
 
 void Scope::create(std::string_view path, ByteView data, const zk::CreateOptions& how, zk::Callback<zk::Created> done,
                    zk::CallOptions call) {
-  submit(session_->core().operations().create(path, data, how), std::move(done), call);
+  if (!is_inherited(how.acl)) {
+    submit(session_->core().operations().create(path, data, how), std::move(done), call);
+    return;
+  }
+  const auto encode = [this](const std::vector<zk::Op>& only) {
+    return session_->core().operations().create(only.front().path, only.front().data, only.front().options);
+  };
+  submit_inheriting({zk::Op::create(std::string(path), std::string(data), how)}, encode, std::move(done), call);
 }
 
 void Scope::remove(std::string_view path, std::int32_t version, zk::Callback<void> done, zk::CallOptions call) {
@@ -170,7 +210,12 @@ void Scope::get_acl(std::string_view path, zk::Callback<zk::NodeAcl> done, zk::C
 
 void Scope::multi(const std::vector<zk::Op>& operations, zk::Callback<std::vector<zk::OpResult>> done,
                   zk::CallOptions call) {
-  submit(session_->core().operations().multi(operations), std::move(done), call);
+  const auto encode = [this](const std::vector<zk::Op>& all) { return session_->core().operations().multi(all); };
+  if (std::ranges::any_of(operations, [](const zk::Op& each) { return is_inherited(each.options.acl); })) {
+    submit_inheriting(operations, encode, std::move(done), call);
+  } else {
+    submit(encode(operations), std::move(done), call);
+  }
 }
 
 void Scope::multi_read(const std::vector<zk::ReadOp>& operations,
@@ -212,6 +257,10 @@ void Scope::server_facts(zk::Callback<ServerFacts> done) {
   submit(Operations::server_facts(), std::move(done), {});
 }
 
+void Scope::first_exposed(std::string_view from, std::string_view to, zk::Callback<std::string> done) {
+  submit(session_->core().operations().first_exposed(from, to), std::move(done), {});
+}
+
 void Scope::whole_znode(std::string_view path, zk::Callback<WholeZnode> done) {
   submit(session_->core().operations().whole_znode(path), std::move(done), {});
 }
@@ -232,7 +281,8 @@ void Scope::import_multi(const std::vector<zk::Op>& operations, const std::vecto
 
 void Scope::ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call,
                         const zk::Acl& acl) {
-  std::make_shared<PathMaker>(*this, path, mode, acl, std::move(done), call)->create(std::string(path));
+  std::make_shared<PathMaker>(*this, path, mode, acl.empty() ? recipe_acl() : acl, std::move(done), call)
+      ->create(std::string(path));
 }
 
 Handle Scope::watch_data(std::string_view path, EventHandler on_event, zk::Callback<zk::Data> done,

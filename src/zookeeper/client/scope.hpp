@@ -14,7 +14,8 @@
 //   get EventType::session_expired. With Options::renew_session, a call made from then on goes to the next session.
 // - A write that passed its deadline with Outcome::unknown is executed before any later call, or never.
 //
-// The operations and their errors are those of zk::Client.
+// The operations and their errors are those of zk::Client. One with an inherited ACL may take several requests, so
+// later calls can overtake it, and resetting the scope may keep it from being sent.
 
 #include <cstddef>
 #include <cstdint>
@@ -51,6 +52,7 @@ struct ServerFacts {
   bool is_quorate = false;                         // The server has Quorate's own operations.
   std::optional<std::size_t> request_bytes_max{};  // The server's jute.maxbuffer.
   bool has_wide_counters = false;                  // Sequence counters go on beyond 31 bits (S-250).
+  bool copies_parent_acls = false;                 // A create may ask for the ACL of its parent.
   // Why the cluster may refuse Quorate's own writes until its upgrade is complete, or else empty (U-204).
   std::string upgrade_refusal{};
 };
@@ -113,6 +115,9 @@ class Scope {
   // The caller must pass the page to `cursor.accept()`.
   void children_page(const ChildCursor& cursor, zk::Callback<ReceivedPage> done);
   void server_facts(zk::Callback<ServerFacts> done);
+  // Passes a znode that would be less guarded if `from` were copied to `to`, or "". Fails with unimplemented on
+  // ZooKeeper, and with no_auth or bad_arguments on 0.7.0.
+  void first_exposed(std::string_view from, std::string_view to, zk::Callback<std::string> done);
   // The next four fail with unimplemented on ZooKeeper, and the writes among them may do so while there is a
   // ServerFacts::upgrade_refusal. Guards precede the operations in the multi, so they also count in its results and in
   // Error::failed_operation. Without guards, guarded_multi() is an ordinary multi. A check whose index is set in
@@ -126,7 +131,7 @@ class Scope {
   void import_multi(const std::vector<zk::Op>& operations, const std::vector<zk::Stat>& stats,
                     zk::Callback<std::vector<zk::OpResult>> done);
   // Creates `path` and its missing ancestors without data, as `persistent` or `container`. Those that exist are fine.
-  // It can be repeated after any error.
+  // It can be repeated after any error. An empty `acl` stands for recipe_acl().
   void ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call = {},
                    const zk::Acl& acl = {});
 
@@ -159,6 +164,8 @@ class Scope {
  private:
   template <class T>
   void submit(Operation<T> operation, zk::Callback<T> done, const zk::CallOptions& call);
+  template <class T, class Encode>
+  void submit_inheriting(std::vector<zk::Op> operations, Encode encode, zk::Callback<T> done, zk::CallOptions call);
   template <class T>
   Handle submit_watched(Operation<T> operation, EventHandler on_event, zk::Callback<T> done,
                         const zk::CallOptions& call);

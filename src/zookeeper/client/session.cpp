@@ -34,7 +34,6 @@ zk::Result<void> check_options(const zk::Options& options) {
       {std::min(options.max_request_bytes, options.max_reply_bytes) >= frame_min &&
            std::max(options.max_request_bytes, options.max_reply_bytes) <= frame_max,
        "max_request_bytes and max_reply_bytes must be from 1024 to 2147483647"},
-      {!options.default_acl.empty(), "default_acl must not be empty"},
       {options.sasl.mechanism != zk::SaslOptions::Mechanism::digest_md5 ||
            (!options.sasl.user.empty() && !options.sasl.password.empty()),
        "SASL with DIGEST-MD5 needs a user and a password"},

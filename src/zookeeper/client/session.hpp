@@ -93,6 +93,9 @@ class Session {
   [[nodiscard]] zk::Statistics statistics() const;
   // A scope that lives as long as the session, for work that must outlive its object, such as clean-up (T-03).
   [[nodiscard]] Scope& background();
+  // Whether a server has refused to give a new znode its parent's ACL, so that the session has to read it.
+  [[nodiscard]] bool reads_parent_acls() const { return reads_parent_acls_; }
+  void start_reading_parent_acls() { reads_parent_acls_ = true; }
 
   // Drops the connection and resumes the session at the next server. Pending calls fail with connection_loss.
   void reconnect(std::string_view reason);
@@ -124,6 +127,7 @@ class Session {
  private:
   std::shared_ptr<SessionCore> core_;
   std::unique_ptr<Scope> background_;
+  bool reads_parent_acls_ = false;
 };
 
 }  // namespace quorate::client

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "zookeeper/client/inherited_acl.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
 namespace quorate::subtree {
@@ -136,7 +137,7 @@ zk::Result<void> Destination::complete_plan() {
       ++parent->children_created;
     }
     zk::Acl& acl = image->second.acl;
-    inherits_acl_[at] = acl.empty() && options_.whole_acl_of;
+    inherits_acl_[at] = acl.empty() && (options_.whole_acl_of || at < missing_parents_);
     if (!inherits_acl_[at]) {
       acl.resize(std::max<std::size_t>(acl.size(), 1));
     }
@@ -156,10 +157,18 @@ void Destination::inherit_acls(std::size_t from) {
       acl = parent->second.acl;
     }
     if (acl.empty()) {
-      options_.whole_acl_of(above, then([this, &acl, at](zk::Acl inherited) {
-                              acl = std::move(inherited);
-                              inherit_acls(at + 1);
-                            }));
+      auto go_on = then([this, &acl, at](zk::Acl inherited) {
+        acl = std::move(inherited);
+        inherit_acls(at + 1);
+      });
+      if (options_.whole_acl_of) {
+        options_.whole_acl_of(above, std::move(go_on));
+      } else {
+        const auto resolve = [this, at](zk::Callback<zk::Acl> attempt) {
+          client::resolve_acl(context_.scope(), plan_.writes[at].path, client::parent_acl(), std::move(attempt));
+        };
+        context_.read<zk::Acl>(resolve, std::move(go_on));
+      }
       return;
     }
   }

@@ -26,7 +26,7 @@ enum class Existing : std::uint8_t {
 
 struct DestinationOptions {
   Existing existing = Existing::equal;
-  bool creates_parents = false;  // Create missing parents, with no data and an open ACL.
+  bool creates_parents = false;  // Create missing parents, with no data and the ACL of their own parent.
   // An optional callback that looks up an existing znode's ACL, including password hashes that the session may be
   // unable to read. With the callback, a new znode without an ACL inherits its parent's ACL. Without the callback, such
   // a znode gets an open ACL.

@@ -14,8 +14,30 @@ void Source::read(zk::Callback<void> done) {
   }
   context_.prepare(then([this] {
     walk_.emplace(context_, options_.from, WalkOptions{.with_data = true, .with_acl = true});
-    walk_->visit_all([this](Visited& znode) { return take(znode); }, then([this] { finish({}); }));
+    walk_->visit_all([this](Visited& znode) { return take(znode); }, then([this] { check_guards(); }));
   }));
+}
+
+// The server compares the grants, because only operators may read them. ZooKeeper has none.
+void Source::check_guards() {
+  if (options_.drops_protection || !context_.facts().is_quorate) {
+    finish({});
+    return;
+  }
+  context_.read<std::string>(
+      [this](auto attempt) { context_.scope().first_exposed(options_.from, options_.to, std::move(attempt)); },
+      [this](const zk::Result<std::string>& exposed) {
+        // A server of 0.7.0 does not know the question.
+        if (code_of(exposed) == zk::Code::no_auth || code_of(exposed) == zk::Code::bad_arguments) {
+          finish({});
+        } else if (!exposed || exposed->empty()) {
+          finish(outcome_of(exposed));
+        } else {
+          finish(context_.refuse(Cause::less_guarded, zk::Code::invalid_state,
+                                 "access rules guard " + *exposed + ", and more clients could read or change it as " +
+                                     history::rebased(*exposed, options_.from, options_.to)));
+        }
+      });
 }
 
 zk::Result<void> Source::check_paths() const {

@@ -19,6 +19,7 @@ struct CopyOptions {
   std::int64_t czxid = -1;   // The expected czxid of `from`, or -1 for any.
   bool is_recursive = true;  // If false, a source with children is refused.
   bool with_acls = true;
+  bool drops_protection = false;  // The user accepts a destination that is less guarded than the source (U-405).
   std::size_t znodes_max = SIZE_MAX;
   std::size_t bytes_max = 1U << 30;  // The limit on the total size of paths, values and ACLs.
   ImportOptions import{.destination = {.existing = Existing::refused}};
@@ -39,8 +40,8 @@ class Source : Machine<void> {
       : Machine(context), options_(options), is_move_(is_move) {}
 
   // Calls Context::prepare() and reads the subtree. Fails with bad_arguments for unusable paths, invalid_state for an
-  // ephemeral znode, and bad_version for an unexpected czxid. Other errors are no_node, no_auth, not_empty,
-  // limit_reached and those of the client.
+  // ephemeral znode or a less guarded destination, and bad_version for an unexpected czxid. Other errors are no_node,
+  // no_auth, not_empty, limit_reached and those of the client.
   void read(zk::Callback<void> done);
 
   [[nodiscard]] history::Subtree take_copies() { return std::move(copies_); }
@@ -52,6 +53,7 @@ class Source : Machine<void> {
   [[nodiscard]] zk::Result<void> check_paths() const;
   [[nodiscard]] zk::Result<void> check(const Visited& znode);
   zk::Result<bool> take(Visited& znode);
+  void check_guards();
 
   const CopyOptions& options_;
   const bool is_move_;

@@ -24,10 +24,11 @@ zk::Result<void> walk(Runner& runner, const std::string& root, const subtree::Wa
   }
 }
 
-zk::Result<void> create_parents(zk::Client& client, const std::string& path) {
+zk::Result<void> create_parents(zk::Client& client, const std::string& path,
+                                const std::function<zk::Result<zk::Created>(const std::string&)>& create) {
   for (std::size_t end = path.find('/', 1); end != std::string::npos; end = path.find('/', end + 1)) {
     const std::string parent = path.substr(0, end);
-    const zk::Result<zk::Created> created = client.create(parent);
+    const zk::Result<zk::Created> created = create(parent);
     if (created || created.error().code == zk::Code::node_exists) {
       continue;
     }

@@ -22,8 +22,9 @@ using Visitor = std::function<zk::Result<void>(const subtree::Visited&)>;
 [[nodiscard]] zk::Result<void> walk(Runner& runner, const std::string& root, const subtree::WalkOptions& options,
                                     const Visitor& visit);
 
-// Creates the missing ancestors of `path`, empty and with the client's default ACL.
-[[nodiscard]] zk::Result<void> create_parents(zk::Client& client, const std::string& path);
+// Creates the missing ancestors of `path`, each by a call of `create`.
+[[nodiscard]] zk::Result<void> create_parents(zk::Client& client, const std::string& path,
+                                              const std::function<zk::Result<zk::Created>(const std::string&)>& create);
 
 // Runs a subtree::Removal, and returns how many znodes it deleted. On failure, the error message includes the count. If
 // `deleted` is not null, it receives the count in both cases.

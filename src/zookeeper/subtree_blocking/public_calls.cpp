@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
 #include "zookeeper/subtree_blocking/calls.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
@@ -59,9 +60,16 @@ Result<Created> create_with_parents(Client& client, std::string_view path, std::
   // Retry, because an ancestor such as an empty container may be deleted between the steps. Limit the attempts, because
   // a missing chroot always gives no_node.
   constexpr int attempts_max = 4;
+  const auto create_parent = [&client](const std::string& parent) {
+    SilentHost host;
+    subtree_blocking::Runner runner(client, host);
+    return runner.run<Created>([&](Callback<Created> done) {
+      runner.context().scope().create(parent, "", {.acl = ::quorate::client::parent_acl()}, std::move(done));
+    });
+  };
   Result<Created> created = client.create(path, data, how);
   for (int attempt = 0; attempt < attempts_max && subtree::code_of(created) == Code::no_node; ++attempt) {
-    if (const Result<void> parents = subtree_blocking::create_parents(client, std::string(path))) {
+    if (const Result<void> parents = subtree_blocking::create_parents(client, std::string(path), create_parent)) {
       created = client.create(path, data, how);
     } else {
       created = error(parents.error().code, parents.error().message);

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { getText, type Schema } from "../shell/api";
+import { asApiError, getText, type Schema } from "../shell/api";
 import { count, counted } from "../shell/format";
 import { visibleName } from "../shell/visible";
 import { Checkbox, Dialog, InvisibleNotice } from "../shell/widgets";
@@ -183,12 +183,18 @@ function TransferDialog({ znode, verb, onDone, onClose }: ChangeProps & { verb: 
   const { path, stat } = znode;
   const [to, setTo] = useState(verb === "Copy" ? `${path}-copy` : path);
   const [withAcls, setWithAcls] = useState(true);
+  // The user's consent counts only for the path that the server has refused.
+  const [exposure, setExposure] = useState<{ to: string; isAccepted: boolean }>();
   const submit = async (): Promise<void> => {
     const done = await change(verb === "Move" ? "subtree/move" : "subtree/copy", {
       path,
       to,
       czxid: stat.czxid,
       no_acl: !withAcls,
+      drop_protection: exposure?.to === to && exposure.isAccepted,
+    }).catch((thrown: unknown) => {
+      if (asApiError(thrown).code === "LessGuarded") setExposure({ to, isAccepted: false });
+      throw thrown;
     });
     onDone(
       `${verb === "Copy" ? "Copied" : "Moved"} ${counted(done.creates, "znode")} from ${visibleName(path)} to ${visibleName(to)}.${remarks(done)}`,
@@ -212,6 +218,11 @@ function TransferDialog({ znode, verb, onDone, onClose }: ChangeProps & { verb: 
       <Checkbox checked={withAcls} onChange={setWithAcls}>
         Keep the ACLs. Otherwise, the znodes get that of the new parent.
       </Checkbox>
+      {exposure?.to === to && (
+        <Checkbox checked={exposure.isAccepted} onChange={(isAccepted) => setExposure({ to, isAccepted })}>
+          Drop the protection. More clients may then read or change the znodes.
+        </Checkbox>
+      )}
     </Dialog>
   );
 }

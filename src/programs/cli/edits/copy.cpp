@@ -27,13 +27,15 @@ subtree::CopyOptions copy_options(const Arguments& arguments) {
   return {.from = arguments.path,
           .to = arguments.destination,
           .with_acls = !arguments.no_acl,
+          .drops_protection = arguments.drop_protection,
           .import = {.destination = {.existing = existing, .creates_parents = arguments.parents},
                      .with_counters = !arguments.no_counters}};
 }
 
 std::string copy_command(const Arguments& arguments, const std::string& from, const std::string& to) {
-  return fmt::format("`quorate cp -r --overwrite{}{} {} {}`", arguments.no_acl ? " --no-acl" : "",
-                     arguments.no_counters ? " --no-counters" : "", shell_word(from), shell_word(to));
+  return fmt::format("`quorate cp -r --overwrite{}{}{} {} {}`", arguments.no_acl ? " --no-acl" : "",
+                     arguments.no_counters ? " --no-counters" : "",
+                     arguments.drop_protection ? " --drop-protection" : "", shell_word(from), shell_word(to));
 }
 
 std::string remove_command(const std::string& path) {

@@ -64,7 +64,8 @@ zk::Result<void> check_no_nested_quota(zk::Client& client, const std::string& pa
 }
 
 zk::Result<void> create_quota(zk::Client& client, const std::string& path, const std::string& limits) {
-  zk::Result<void> result = subtree_blocking::create_parents(client, limits_path(path));
+  zk::Result<void> result = subtree_blocking::create_parents(
+      client, limits_path(path), [&client](const std::string& parent) { return client.create(parent); });
   if (result) {
     result = znodes::outcome_of(client.create(limits_path(path), limits));
   }

@@ -131,6 +131,8 @@ std::string_view OperationRunner::advice_for(const zk::Error& error) {
       return "; log in, or use --no-acl";
     case subtree::Cause::differs:
       return "; use --overwrite to replace it";
+    case subtree::Cause::less_guarded:
+      return "; give the new path the same grants first, or pass --drop-protection";
     case subtree::Cause::missing_parent:
       return "; -p creates missing parents";
     case subtree::Cause::destination_exists:

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "zookeeper/client/inherited_acl.hpp"
 #include "zookeeper/client/recipes/common/retrier.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
@@ -82,24 +83,25 @@ class BarrierWait : public std::enable_shared_from_this<BarrierWait> {
 
 void close_barrier(Scope& scope, const std::string& path, zk::Callback<void> done) {
   const Retrier calls(scope);
-  calls.multi({zk::Op::create(path)}, [&scope, calls, path, done = std::move(done)](const auto& made) mutable {
-    if (made || made.error().code == zk::Code::node_exists) {
-      done({});
-    } else if (is_in_doubt(made.error())) {
-      settle_barrier_doubt(calls, path, true, made.error(), std::move(done));
-    } else if (made.error().code != zk::Code::no_node || tree::parent_of(path) == "/") {
-      done(std::unexpected(made.error()));
-    } else {
-      calls.ensure_path(std::string(tree::parent_of(path)), zk::CreateMode::persistent,
-                        [&scope, path, done = std::move(done)](zk::Result<void> parent) mutable {
-                          if (parent) {
-                            close_barrier(scope, path, std::move(done));
-                          } else {
-                            done(std::move(parent));
-                          }
-                        });
-    }
-  });
+  calls.multi({zk::Op::create(path, "", {.acl = recipe_acl()})},
+              [&scope, calls, path, done = std::move(done)](const auto& made) mutable {
+                if (made || made.error().code == zk::Code::node_exists) {
+                  done({});
+                } else if (is_in_doubt(made.error())) {
+                  settle_barrier_doubt(calls, path, true, made.error(), std::move(done));
+                } else if (made.error().code != zk::Code::no_node || tree::parent_of(path) == "/") {
+                  done(std::unexpected(made.error()));
+                } else {
+                  calls.ensure_path(std::string(tree::parent_of(path)), zk::CreateMode::persistent,
+                                    [&scope, path, done = std::move(done)](zk::Result<void> parent) mutable {
+                                      if (parent) {
+                                        close_barrier(scope, path, std::move(done));
+                                      } else {
+                                        done(std::move(parent));
+                                      }
+                                    });
+                }
+              });
 }
 
 void open_barrier(Scope& scope, const std::string& path, zk::Callback<void> done) {

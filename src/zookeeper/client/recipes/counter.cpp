@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
 
 namespace quorate::client::recipes {
 namespace {
@@ -147,7 +148,7 @@ void Counter::write(std::int64_t value, const std::optional<zk::Stat>& before) {
   if (before) {
     scope_.set(path_, bytes, before->version, on_written);
   } else {
-    scope_.create(path_, bytes, {}, on_written);
+    scope_.create(path_, bytes, {.acl = recipe_acl()}, on_written);
   }
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
 #include "zookeeper/client/recipes/common/removal.hpp"
 #include "zookeeper/client/recipes/common/znode_names.hpp"
 
@@ -139,7 +140,7 @@ void DoubleBarrier::examine_to_enter(const zk::Children& listed) {
   const std::int32_t version = listed.stat.version;
   if (std::ranges::binary_search(members, name_)) {
     if (!is_ready && members.size() >= members_) {
-      write({zk::Op::check(own), zk::Op::set(path_, "", version), zk::Op::create(ready_)});
+      write({zk::Op::check(own), zk::Op::set(path_, "", version), zk::Op::create(ready_, "", {.acl = recipe_acl()})});
     } else {
       wait_for_ready();
     }
@@ -153,7 +154,8 @@ void DoubleBarrier::examine_to_enter(const zk::Children& listed) {
       }
     });
   } else if (!is_ready) {
-    write({zk::Op::check(path_, version), zk::Op::create(own, "", {.mode = zk::CreateMode::ephemeral})});
+    write({zk::Op::check(path_, version),
+           zk::Op::create(own, "", {.mode = zk::CreateMode::ephemeral, .acl = recipe_acl()})});
   } else if (members.empty()) {
     write({zk::Op::check(path_, version), zk::Op::remove(ready_)});  // The last round's members died.
   }

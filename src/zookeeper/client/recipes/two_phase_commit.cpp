@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
 
 namespace quorate::client::recipes {
 namespace {
@@ -86,9 +87,9 @@ void TwoPhaseCommit::create() {
     finish(zk::error(zk::Code::bad_arguments, path_ + ": a transaction needs 1 to 1,000 different names without '/'"));
     return;
   }
-  std::vector<zk::Op> operations{zk::Op::create(path_, marker_)};
+  std::vector<zk::Op> operations{zk::Op::create(path_, marker_, {.acl = recipe_acl()})};
   for (const std::string& name : names) {
-    operations.push_back(zk::Op::create(child_path(path_, name)));
+    operations.push_back(zk::Op::create(child_path(path_, name), "", {.acl = recipe_acl()}));
   }
   scope_.multi(operations, [this](const zk::Result<std::vector<zk::OpResult>>& created) {
     if (created) {

@@ -438,8 +438,9 @@ std::vector<std::string> Testbed::children(std::string_view path) {
 std::string Testbed::create(std::string_view path, std::string_view data, zk::CreateMode mode) {
   settle();
   Scope& scope = world_->own->scope();
-  (void)await<void>(
-      [&](auto done) { scope.ensure_path(tree::parent_of(path), zk::CreateMode::persistent, std::move(done)); });
+  (void)await<void>([&](auto done) {
+    scope.ensure_path(tree::parent_of(path), zk::CreateMode::persistent, std::move(done), {}, {zk::AclEntry{}});
+  });
   const auto made = await<zk::Created>([&](auto done) { scope.create(path, data, {.mode = mode}, std::move(done)); });
   ensure(made.has_value(), "the testbed's create succeeds");
   return made->path;

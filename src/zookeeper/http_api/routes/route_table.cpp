@@ -187,8 +187,13 @@ ApiRoutes acl_table() {
 ApiRoutes subtree_table() {
   const Param root = path_parameter("The root of the subtree.");
   const Param no_acl = Param::flag("no_acl", "A new znode gets the ACL of its parent.");
-  const ApiParameters copy{root, Param::text("to", "The new path. It must not exist, and its parent must.").required(),
-                           czxid_parameter(), no_acl, dry_run_parameter()};
+  const ApiParameters copy{
+      root,
+      Param::text("to", "The new path. It must not exist, and its parent must.").required(),
+      czxid_parameter(),
+      no_acl,
+      Param::flag("drop_protection", "Accept a new path that grants guard less. Otherwise the error is LessGuarded."),
+      dry_run_parameter()};
   return {
       get_route("subtree/export", "Export a subtree as quorate dump does", "Dump",
                 {root, Param::flag("no_acl", "Leave out the ACLs."), read_level_parameter()},

@@ -10,6 +10,7 @@
 #include "support/base/text.hpp"
 #include "zookeeper/client/recipes/common/znode_names.hpp"
 #include "zookeeper/http_api/sessions/write_checks.hpp"
+#include "zookeeper/replica/common/acl_inheritance.hpp"
 #include "zookeeper/replica/sessions/session_renewals.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
@@ -48,22 +49,9 @@ std::string place_of(const tree::Tree& tree, const SessionQuery& query) {
   return key;
 }
 
-// Returns the lock's path, or its nearest ancestor that exists.
-std::string nearest_existing(const tree::Tree& tree, const std::string& lock) {
-  std::string nearest = "/";
-  for (std::size_t end = 0; end != std::string::npos;) {
-    end = lock.find('/', end + 1);
-    if (!tree.find(std::string_view(lock).substr(0, end))) {
-      break;
-    }
-    nearest = lock.substr(0, end);
-  }
-  return nearest;
-}
-
 // A contender writes at the lock's path, and at the missing znodes above it.
 bool has_lock_grants(const tree::Tree& tree, const Caller& caller, const std::string& lock) {
-  const std::string first_new = lock.substr(0, lock.find('/', nearest_existing(tree, lock).size() + 1));
+  const std::string first_new = lock.substr(0, lock.find('/', replica::nearest_existing(tree, lock).size() + 1));
   return tree.permits(caller.credentials(), first_new, tree::Right::write) &&
          tree.permits(caller.credentials(), lock, tree::Right::write);
 }
@@ -71,7 +59,7 @@ bool has_lock_grants(const tree::Tree& tree, const Caller& caller, const std::st
 // Returns the ACL that a new znode of the lock would inherit. It refuses an ACL that would keep the contender from
 // deleting its own znode, because the contender could then never leave the queue.
 zk::Result<zk::Acl> inherited_lock_acl(const tree::Tree& tree, const Caller& caller, const std::string& lock) {
-  const std::string nearest = nearest_existing(tree, lock);
+  const std::string nearest(replica::nearest_existing(tree, lock));
   const tree::AclId acl = tree.find(nearest).value_or(tree::ZnodeView{}).acl;
   for (const std::int32_t permission : {tree::permission::read, tree::permission::remove}) {
     if (nearest != lock && !caller.may(tree, lock, acl, permission)) {

@@ -134,6 +134,7 @@ subtree::CopyOptions SubtreeCall::copy_options() {
           .to = wanted_.to,
           .czxid = request().integer("czxid", -1),
           .with_acls = !request().flag("no_acl"),
+          .drops_protection = request().flag("drop_protection"),
           .znodes_max = console_znodes_max,
           .bytes_max = console_subtree_bytes_max,
           .import = import_options(subtree::Existing::refused)};

@@ -33,6 +33,10 @@ HttpRefusal refusal_of(const zk::Error& error, subtree::Cause cause) {
     case subtree::Cause::hidden_acl:
       message += " Leave the ACLs out, or use another login.";
       break;
+    case subtree::Cause::less_guarded:
+      std::tie(status, code) = std::pair(409, "LessGuarded");
+      message += " Give the new path the same grants first, or consent with drop_protection.";
+      break;
     case subtree::Cause::missing_parent:
       message += " Create the parent first.";
       break;

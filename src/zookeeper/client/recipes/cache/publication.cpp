@@ -1,5 +1,7 @@
 #include "zookeeper/client/recipes/cache/publication.hpp"
 
+#include "zookeeper/client/inherited_acl.hpp"
+
 namespace quorate::client::recipes {
 
 void Publication::publish(std::string bytes, std::int32_t version, zk::Callback<std::int32_t> done) {
@@ -28,7 +30,7 @@ void Publication::set() {
 }
 
 void Publication::create() {
-  scope_.create(path_, bytes_, {}, [this](const zk::Result<zk::Created>& created) {
+  scope_.create(path_, bytes_, {.acl = recipe_acl()}, [this](const zk::Result<zk::Created>& created) {
     if (created) {
       std::exchange(done_, {})(created->stat.version);
     } else if (created.error().code == zk::Code::node_exists) {

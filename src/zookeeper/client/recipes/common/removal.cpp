@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/recipes/common/counter_reset.hpp"
 #include "zookeeper/client/recipes/common/znode_names.hpp"
 
 namespace quorate::client::recipes {
@@ -23,9 +24,6 @@ class Remover : public std::enable_shared_from_this<Remover> {
       search();
     } else {
       remove(removal_.paths);
-      if (!done_) {
-        remove_worn_parent();  // Nobody waits for the reply, so the program may exit before it comes.
-      }
     }
   }
 
@@ -38,7 +36,7 @@ class Remover : public std::enable_shared_from_this<Remover> {
     }
     calls_.multi(std::move(operations), [self = shared_from_this()](const auto& removed) {
       if (removed) {
-        self->finish({});
+        self->on_removed();
       } else if (is_in_doubt(removed.error()) || removed.error().code == zk::Code::no_node ||
                  removed.error().code == zk::Code::system_error) {  // For example, the server's disk is full.
         self->scope_.retry(self->tries_++, [self] { self->search(); });
@@ -58,7 +56,7 @@ class Remover : public std::enable_shared_from_this<Remover> {
         if (!found) {
           self->fail(found.error());
         } else if (found->empty()) {
-          self->finish({});
+          self->on_removed();
         } else {
           self->remove(*found);
         }
@@ -72,14 +70,17 @@ class Remover : public std::enable_shared_from_this<Remover> {
     finish(is_over ? zk::Result<void>() : std::unexpected(error));
   }
 
-  void remove_worn_parent() {
-    if (!removal_.worn_parent.empty()) {
-      scope_.remove(removal_.worn_parent, zk::any_version, {});
+  // The caller waits for the reset, because its program may exit next. If that fails, a later removal tries again.
+  void on_removed() {
+    if (removal_.worn_parent.empty()) {
+      finish({});
+    } else {
+      reset_counter(scope_, removal_.worn_parent,
+                    [self = shared_from_this()](const zk::Result<void>&) { self->finish({}); });
     }
   }
 
   void finish(zk::Result<void> result) {
-    remove_worn_parent();
     if (done_) {
       done_(std::move(result));
     }

@@ -21,7 +21,7 @@ struct Removal {
   // Finds the znodes that still have to be deleted. It runs after a sync (T-11) if `paths` is empty or the multi failed
   // (T-24). It must not refer to the recipe, which may have been destroyed.
   std::function<void(const Retrier&, zk::Callback<Paths>)> find{};
-  // A parent to delete afterwards if it is empty, which resets its sequence counter (T-08).
+  // A parent whose sequence counter is to be reset afterwards, if it is empty (T-08).
   std::string worn_parent{};
 };
 

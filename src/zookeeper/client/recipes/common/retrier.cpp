@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "zookeeper/client/inherited_acl.hpp"
+
 namespace quorate::client::recipes {
 
 template <class T>
@@ -76,6 +78,12 @@ void Retrier::multi(std::vector<zk::Op> operations, zk::Callback<std::vector<zk:
         scope.multi(operations, std::move(then), call);
       },
       std::move(done));
+}
+
+void Retrier::acl_for(const std::string& path, zk::Callback<zk::Acl> done) const {
+  repeat<zk::Acl>([path](Scope& scope, auto then,
+                         zk::CallOptions call) { resolve_acl(scope, path, recipe_acl(), std::move(then), call); },
+                  std::move(done));
 }
 
 void Retrier::ensure_path(const std::string& path, zk::CreateMode mode, zk::Callback<void> done,

@@ -23,8 +23,8 @@ class Retrier {
   // the next session if there is one.
   explicit Retrier(Scope& scope, std::int64_t session_id = 0) : scope_(&scope), session_id_(session_id) {}
 
-  // Passes the current session's id to `done` as soon as there is a session. Only this method may run `done`
-  // synchronously.
+  // Passes the current session's id to `done` as soon as there is a session. Only this method and acl_for() may
+  // run `done` synchronously.
   void session_id(zk::Callback<std::int64_t> done) const;
 
   void sync(zk::Callback<Synced> done) const;
@@ -34,6 +34,8 @@ class Retrier {
   // A missing znode is not an error. It is reported with no children and a Stat of zeros.
   void children(const std::string& path, zk::Callback<zk::Children> done) const;
   void multi(std::vector<zk::Op> operations, zk::Callback<std::vector<zk::OpResult>> done) const;
+  // The ACL for a recipe's znode at `path`, in a create that the application sends itself.
+  void acl_for(const std::string& path, zk::Callback<zk::Acl> done) const;
   void ensure_path(const std::string& path, zk::CreateMode mode, zk::Callback<void> done,
                    const zk::Acl& acl = {}) const;
 

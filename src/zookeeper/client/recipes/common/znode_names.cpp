@@ -20,7 +20,9 @@ zk::Result<void> check_recipe_path(std::string_view path) {
 
 zk::Error sequence_used_up(std::string_view parent) {
   return {.code = zk::Code::limit_reached,
-          .message = std::string(parent) + ": its sequence numbers are used up; they start anew once it is empty"};
+          .message = std::string(parent) +
+                     ": its sequence numbers are used up; they start anew once it is empty, "
+                     "if the client may replace it and read its whole ACL"};
 }
 
 std::string draw_hex(Prng& prng) {

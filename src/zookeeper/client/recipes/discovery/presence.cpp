@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
 #include "zookeeper/client/recipes/common/removal.hpp"
 
 namespace quorate::client::recipes {
@@ -76,7 +77,8 @@ void Presence::create() {
       on_error(created.error());
     }
   };
-  attempt_.create(path_, data_, {.mode = zk::CreateMode::ephemeral}, on_created, {.session_id = session.id()});
+  attempt_.create(path_, data_, {.mode = zk::CreateMode::ephemeral, .acl = recipe_acl()}, on_created,
+                  {.session_id = session.id()});
 }
 
 void Presence::verify() {

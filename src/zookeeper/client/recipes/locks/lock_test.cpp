@@ -431,7 +431,7 @@ TEST_F(LockTest, AWornParentIsRenewedWhenEmptyAndRefusedAtItsEnd) {
   ASSERT_TRUE(gets(second));
   second.lock->release();
   bed.settle();
-  EXPECT_FALSE(bed.exists("/l"));
+  EXPECT_EQ(bed.get("/l").value().stat.cversion, 0);
   line_up(bed, third);
   EXPECT_TRUE(third.holds());
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
 #include "zookeeper/client/recipes/common/removal.hpp"
 
 namespace quorate::client::recipes {
@@ -85,9 +86,9 @@ void Semaphore::withdraw(zk::Callback<void> done) {
 void Semaphore::create_lease() {
   has_asked_width_ = false;
   prefix_ = "_c_" + draw_uuid(session().prng()) + "-lease-";
-  calls().multi(
-      {zk::Op::create(child_path(leases_, prefix_), identifier_, {.mode = zk::CreateMode::ephemeral_sequential})},
-      [this](const auto& result) { created(result); });
+  calls().multi({zk::Op::create(child_path(leases_, prefix_), identifier_,
+                                {.mode = zk::CreateMode::ephemeral_sequential, .acl = recipe_acl()})},
+                [this](const auto& result) { created(result); });
 }
 
 void Semaphore::created(const zk::Result<std::vector<zk::OpResult>>& result) {

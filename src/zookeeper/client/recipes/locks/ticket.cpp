@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
+#include "zookeeper/client/recipes/common/counter_reset.hpp"
 #include "zookeeper/client/recipes/common/removal.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
@@ -192,7 +194,7 @@ void Ticket::start() {
 void Ticket::create() {
   has_asked_width_ = false;
   prefix_ = session_prefix() + draw_hex(scope_.session().prng());
-  const zk::CreateOptions how{.mode = zk::CreateMode::ephemeral_sequential, .acl = acl_};
+  const zk::CreateOptions how{.mode = zk::CreateMode::ephemeral_sequential, .acl = acl_.empty() ? recipe_acl() : acl_};
   const std::string stem = child_path(path_, prefix_);
   std::vector<zk::Op> operations{zk::Op::create(child_path(path_, ""), identifier_, how),
                                  zk::Op::create(stem + std::string(mark()), identifier_, how)};
@@ -286,7 +288,7 @@ void Ticket::examine(std::vector<std::string> names) {
     return;
   }
   if (number <= 0 || number >= limits_.refuse_at) {
-    fail(sequence_used_up(path_));
+    refuse_used_up();
     return;
   }
   const std::vector<LineEntry> line = parse_line(std::move(names));
@@ -303,6 +305,21 @@ void Ticket::examine(std::vector<std::string> names) {
       wait_for(std::string(tree::name_of(paths_.front())));  // Another ticket of the session may withdraw this place.
     }
   }
+}
+
+// Tries to reset the counter before it reports the error, because the program may exit as soon as it hears of it.
+void Ticket::refuse_used_up() {
+  if (is_adopted_) {
+    fail(sequence_used_up(path_));
+    return;
+  }
+  std::vector<zk::Op> removals;
+  removals.reserve(paths_.size());
+  for (const std::string& path : paths_) {
+    removals.push_back(zk::Op::remove(path));
+  }
+  scope_.multi(removals, {}, {.session_id = session_id_});
+  reset_counter(scope_, path_, [this](const zk::Result<void>&) { fail(sequence_used_up(path_)); });
 }
 
 // Waits for the predecessor's deletion and then lists again, because the predecessor may have been a waiter and not the

@@ -24,7 +24,7 @@ class Ticket {
   Ticket(Session& session, std::string path, LockKind kind, std::string identifier, SequenceLimits limits);
   ~Ticket() { withdraw({}); }
 
-  // Sets the ACL of the znodes that join() creates, including the missing ones on the path. The default is open.
+  // Sets the ACL of the znodes that join() creates, including the missing ones on the path. By default they inherit.
   void use_acl(zk::Acl acl) { acl_ = std::move(acl); }
   // Joins the queue, giving up any earlier place. `done` gets true when it is this contender's turn, or false if it
   // would have to wait and `blocking` is no. If the znodes or the session are lost meanwhile, it rejoins at the back.
@@ -58,6 +58,7 @@ class Ticket {
   void recover();
   void look();
   void examine(std::vector<std::string> names);
+  void refuse_used_up();
   void note_paths(const std::string& name);
   [[nodiscard]] std::string session_prefix() const;
   void wait_for(const std::string& name);

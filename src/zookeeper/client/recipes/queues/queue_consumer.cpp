@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
 #include "zookeeper/client/recipes/common/removal.hpp"
 
 namespace quorate::client::recipes {
@@ -205,7 +206,8 @@ void QueueConsumer::claim(zk::Op guard) {
       look(false);
     }
   };
-  calls().multi({std::move(guard), zk::Op::create(claim_path(), token_, {.mode = zk::CreateMode::ephemeral})},
+  calls().multi({std::move(guard),
+                 zk::Op::create(claim_path(), token_, {.mode = zk::CreateMode::ephemeral, .acl = recipe_acl()})},
                 [this, recovered](const zk::Result<std::vector<zk::OpResult>>& claimed) {
                   if (claimed) {
                     read_claimed();
@@ -232,10 +234,11 @@ void QueueConsumer::set_aside(const zk::Data& item) {
   const bool is_numbered = sequence_number(item_.name).has_value();
   const std::size_t prefix_bytes = item_number(item_.name) ? item_prefix_bytes : item_.name.size() - sequence_digits;
   const std::string prefix = is_numbered ? item_.name.substr(0, prefix_bytes) : "entry-100-";
-  std::vector<zk::Op> operations{
-      zk::Op::remove(item_path(), item.stat.version),
-      zk::Op::create(claim_path(), "", {.mode = zk::CreateMode::ephemeral}), zk::Op::remove(claim_path()),
-      zk::Op::create(child_path(failed_, prefix), item.bytes, {.mode = zk::CreateMode::persistent_sequential})};
+  std::vector<zk::Op> operations{zk::Op::remove(item_path(), item.stat.version),
+                                 zk::Op::create(claim_path(), "", {.mode = zk::CreateMode::ephemeral}),
+                                 zk::Op::remove(claim_path()),
+                                 zk::Op::create(child_path(failed_, prefix), item.bytes,
+                                                {.mode = zk::CreateMode::persistent_sequential, .acl = recipe_acl()})};
   calls().multi(std::move(operations), [this](const zk::Result<std::vector<zk::OpResult>>& moved) {
     if (moved) {
       try_next();

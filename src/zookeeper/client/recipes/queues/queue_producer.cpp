@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
+#include "zookeeper/client/recipes/common/counter_reset.hpp"
 #include "zookeeper/client/recipes/common/retrier.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
@@ -32,7 +34,8 @@ zk::Result<zk::Op> QueueProducer::create_of(Scope& scope, std::string data, std:
                                                   " bytes is too large for requests of " + std::to_string(request_max));
   }
   const std::string prefix = "entry-" + std::to_string(1000 + priority).substr(1) + "-";
-  return zk::Op::create(child_path(entries_, prefix), std::move(data), {.mode = zk::CreateMode::persistent_sequential});
+  return zk::Op::create(child_path(entries_, prefix), std::move(data),
+                        {.mode = zk::CreateMode::persistent_sequential, .acl = recipe_acl()});
 }
 
 void QueueProducer::put(Scope& scope, std::string data, std::uint32_t priority, zk::Callback<std::string> done) {
@@ -62,11 +65,20 @@ void QueueProducer::prepare_put(Scope& scope, std::string data, std::uint32_t pr
     done(std::move(create));
     return;
   }
-  auto hand_over = [create = std::move(create), done = std::move(done)](const zk::Result<void>& parent) mutable {
-    if (parent) {
+  const std::string item = create->path;
+  auto with_acl = [create = std::move(create), done = std::move(done)](zk::Result<zk::Acl> acl) mutable {
+    if (acl) {
+      create->options.acl = std::move(*acl);
       done(std::move(create));
     } else {
-      done(std::unexpected(parent.error()));
+      done(std::unexpected(acl.error()));
+    }
+  };
+  auto hand_over = [&scope, item, with_acl = std::move(with_acl)](const zk::Result<void>& parent) mutable {
+    if (parent) {
+      Retrier(scope).acl_for(item, std::move(with_acl));
+    } else {
+      with_acl(std::unexpected(parent.error()));
     }
   };
   check_counter(scope, [this, &scope, hand_over = std::move(hand_over)](const zk::Result<bool>& exists) mutable {
@@ -102,25 +114,23 @@ void QueueProducer::check_counter(Scope& scope, zk::Callback<bool> done) const {
 }
 
 void QueueProducer::check_narrow_counter(Scope& scope, const zk::Stat& parent, zk::Callback<bool> done) const {
-  if (creates_below(parent) >= limits_.renew_at && parent.num_children == 0) {
-    renew(scope, std::move(done));
-  } else if (creates_below(parent) >= limits_.refuse_at) {
-    done(std::unexpected(sequence_used_up(entries_)));
-  } else {
-    done(true);
+  const zk::Result<bool> as_it_is =
+      creates_below(parent) < limits_.refuse_at ? zk::Result<bool>(true) : std::unexpected(sequence_used_up(entries_));
+  if (creates_below(parent) < limits_.renew_at || parent.num_children > 0) {
+    done(as_it_is);
+    return;
   }
-}
-
-void QueueProducer::renew(Scope& scope, zk::Callback<bool> done) const {
-  Retrier(scope).multi({zk::Op::remove(entries_), zk::Op::create(entries_)},
-                       [this, &scope, done = std::move(done)](const auto& renewed) mutable {
-                         if (renewed || is_in_doubt(renewed.error()) || renewed.error().code == zk::Code::not_empty ||
-                             renewed.error().code == zk::Code::no_node) {
-                           check_counter(scope, std::move(done));
-                         } else {
-                           done(std::unexpected(renewed.error()));
-                         }
-                       });
+  reset_counter(
+      scope, entries_, [this, &scope, as_it_is, done = std::move(done)](const zk::Result<void>& reset) mutable {
+        const zk::Code code = reset ? zk::Code::ok : reset.error().code;
+        if (reset || code == zk::Code::not_empty || code == zk::Code::no_node || code == zk::Code::bad_version) {
+          check_counter(scope, std::move(done));
+        } else if (reset.error().is_transient() || is_in_doubt(reset.error())) {
+          scope.retry(0, [this, &scope, done = std::move(done)]() mutable { check_counter(scope, std::move(done)); });
+        } else {
+          done(as_it_is);  // Another producer may have the permissions that this one lacks.
+        }
+      });
 }
 
 // If the reply is lost, the outcome is reported as unknown, because this item cannot be told from another with the same

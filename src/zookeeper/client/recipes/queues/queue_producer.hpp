@@ -29,7 +29,6 @@ class QueueProducer {
   // `done` is told whether the items' parent exists.
   void check_counter(Scope& scope, zk::Callback<bool> done) const;
   void check_narrow_counter(Scope& scope, const zk::Stat& parent, zk::Callback<bool> done) const;
-  void renew(Scope& scope, zk::Callback<bool> done) const;
   void add(Scope& scope, zk::Op create, zk::Callback<std::string> done);
 
   std::string path_;

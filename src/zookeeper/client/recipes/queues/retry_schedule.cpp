@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "support/base/text.hpp"
+#include "zookeeper/client/inherited_acl.hpp"
 
 namespace quorate::client::recipes {
 namespace {
@@ -153,7 +154,7 @@ void RetrySchedule::record(Retrier calls, const std::string& item, std::int32_t 
     const std::string marker = item + "@" + std::to_string(attempt) + "@" + std::to_string(*now_ms);
     calls.multi({zk::Op::check(child_path(queue, "entries/" + item), attempt),
                  zk::Op::create(claim, "", {.mode = zk::CreateMode::ephemeral}), zk::Op::remove(claim),
-                 zk::Op::create(child_path(markers_path(queue), marker))},
+                 zk::Op::create(child_path(markers_path(queue), marker), "", {.acl = recipe_acl()})},
                 [done = std::move(done)](const zk::Result<std::vector<zk::OpResult>>& created) mutable {
                   done(created ? zk::Result<void>() : std::unexpected(created.error()));
                 });

@@ -14,6 +14,9 @@
 #include "zookeeper/replica/front/requests/child_pages.hpp"
 #include "zookeeper/replica/front/requests/sliced_listing.hpp"
 #include "zookeeper/tree/access/access_gains.hpp"
+#include "zookeeper/tree/access/exposure.hpp"
+#include "zookeeper/wire/zookeeper/access_requests.hpp"
+#include "zookeeper/wire/zookeeper/parent_acl.hpp"
 
 namespace quorate::replica {
 namespace {
@@ -247,6 +250,15 @@ tree::Status ReadExecutor::get_znode(Connection& connection, const wire::ReplyHe
 
 [[gnu::noinline]] tree::Status ReadExecutor::get_access(Connection& connection, const wire::ReplyHeader& header) {
   const auto& query = std::get<wire::AccessQuery>(decoder_.request());
+  if (query.identity.scheme == wire::copy_query_scheme) {
+    constexpr std::size_t rule_cost_bytes = 64;
+    const std::string exposed =
+        tree::first_exposed(tree_.access(), connection.credentials(), {.from = query.target, .to = query.identity.id},
+                            [this](std::string_view path) { return tree_.find(path).has_value(); });
+    wire::encode_string_reply(connection.output.bytes(), header, exposed, true);
+    cost_ += tree_.access().size() * rule_cost_bytes;
+    return tree::Status::ok;
+  }
   const auto report = report_access(tree_, connection.credentials(), query, config_.owners);
   if (!report) {
     return report.error();
@@ -265,6 +277,7 @@ tree::Status ReadExecutor::list_extensions(Connection& connection, const wire::R
   }
   names.add(std::string(wire::feature_level_fact) + std::to_string(feature_level_));
   names.add(std::string(wire::request_bytes_fact) + std::to_string(config_.frame_bytes_max));
+  names.add(wire::parent_acl_fact);
   if (tree_.switches().has_wide_counters) {
     names.add(wire::wide_counters_fact);
   }

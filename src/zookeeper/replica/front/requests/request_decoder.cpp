@@ -8,6 +8,7 @@
 #include "zookeeper/replica/front/common/amplification.hpp"
 #include "zookeeper/replica/front/connections/frames.hpp"
 #include "zookeeper/tree/acl/scheme_ids.hpp"
+#include "zookeeper/wire/zookeeper/parent_acl.hpp"
 
 namespace quorate::replica {
 
@@ -75,7 +76,8 @@ tree::Status RequestDecoder::check_acls(const Connection& connection) {
     return is_invalid ? tree::Status::invalid_acl : tree::Status::ok;
   };
   if (const auto* create = std::get_if<tree::Create>(&request_)) {
-    return check(parent(create->path), tree::permission::create, create->acl);
+    return check(parent(create->path), tree::permission::create,
+                 wire::asks_for_parent_acl(create->acl) ? std::nullopt : std::optional<tree::AclView>(create->acl));
   }
   if (const auto* remove = std::get_if<tree::Delete>(&request_)) {
     return check(parent(remove->path), tree::permission::remove, std::nullopt);

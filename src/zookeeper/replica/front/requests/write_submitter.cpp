@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "zookeeper/replica/common/acl_inheritance.hpp"
 #include "zookeeper/replica/common/read_answers.hpp"
 #include "zookeeper/replica/front/common/amplification.hpp"
 #include "zookeeper/replica/front/connections/frames.hpp"
@@ -88,7 +89,7 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
     return false;
   }
   const auto* multi = info.opcode == wire::Opcode::multi ? std::get_if<wire::MultiRequest>(&request) : nullptr;
-  const ByteView body = with_valid_utf8(received);
+  const ByteView body = with_final_acls(connection, received);
   if (before.count > 0) {
     push_reads(connection, before);
   }
@@ -126,12 +127,16 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
   return true;
 }
 
-// Replaces invalid UTF-8 in the ACLs of the decoded body, unless the result would be too large for a log entry.
-ByteView WriteSubmitter::with_valid_utf8(ByteView body) {
+// Replaces invalid UTF-8 in the ACLs of the decoded body, or else fills in the inherited ones. It does neither if the
+// result would be too large for a log entry.
+ByteView WriteSubmitter::with_final_acls(const Connection& connection, ByteView body) {
   std::string storage;
   const ByteView rewritten = wire::with_readable_acls(body, decoder_.scratch(), storage);
-  const bool is_as_sent = rewritten.data() == body.data() || rewritten.size() > limits::frame_bytes_ceiling;
-  return is_as_sent ? body : rewritten_bodies_.emplace_back(std::move(storage));
+  if (rewritten.data() != body.data()) {
+    return rewritten.size() > limits::frame_bytes_ceiling ? body : rewritten_bodies_.emplace_back(std::move(storage));
+  }
+  auto inherited = with_inherited_acls(view_.stored(), connection.credentials(), decoder_.request(), body);
+  return inherited ? ByteView(rewritten_bodies_.emplace_back(std::move(*inherited))) : body;
 }
 
 // Reads are not attached in three cases: per-request checks are enabled, which attached reads would bypass; the input

@@ -49,7 +49,7 @@ class WriteSubmitter {
   void on_submissions_cleared() { rewritten_bodies_.clear(); }
 
  private:
-  [[nodiscard]] ByteView with_valid_utf8(ByteView body);
+  [[nodiscard]] ByteView with_final_acls(const Connection& connection, ByteView body);
   [[nodiscard]] bool may_attach_reads(const Connection& connection) const;
   void push_reads(Connection& connection, const CarriedReads::Run& reads);
 
