@@ -101,7 +101,7 @@ void add_writing_commands(CLI::App& app, int& exit_code) {
   create.option("data", &Arguments::data, "DATA", "Its data, or - to read standard input");
   CLI::Option* ephemeral = create.flag("-e,--ephemeral", &Arguments::ephemeral, "Delete it when this command ends");
   CLI::Option* sequential = create.flag("-s,--sequential", &Arguments::sequential, "Append a sequence number");
-  create.flag("-p,--parents", &Arguments::parents, "Create missing parents");
+  create.flag("-p,--parents", &Arguments::parents, "Create missing parents, with the ACL of their own parent");
   CLI::Option* ttl = create.number("-t,--ttl", &Arguments::ttl_ms, 1, (std::int64_t{1} << 40) - 1,
                                    "Delete it when it is childless and unchanged for this many milliseconds. The "
                                    "servers need extendedTypesEnabled=true");
@@ -142,7 +142,7 @@ void add_editing_commands(CLI::App& app, int& exit_code) {
   for (ZnodeCommand* command : {&cp, &mv}) {
     command->path()->required();
     command->option("destination", &Arguments::destination, "PATH", "Its new path")->required();
-    command->flag("-p,--parents", &Arguments::parents, "Create missing parents");
+    command->flag("-p,--parents", &Arguments::parents, "Create missing parents, with the ACL of their own parent");
     command->flag("--no-acl", &Arguments::no_acl, "Leave out the ACLs, so that everybody may do everything");
     command->flag("--drop-protection", &Arguments::drop_protection, "Accept a new path that grants guard less");
     command->allow_large_requests();

@@ -72,6 +72,9 @@ The destination is the znode's new path, not its new parent. It must not exist, 
 other respects, this is `quorate dump` and `quorate load` in one step, and has their rules. Use those two to copy
 between clusters.
 
+Grants belong to paths, and are not copied. So the command refuses a destination where they would let somebody else
+read or change more than at the source, unless you pass `--drop-protection`.
+
 The copy keeps containers, TTLs and sequence counters, although a TTL starts again.
 ZooKeeper does not show clients which znodes are containers or have a TTL, so there the copies are ordinary persistent
 znodes, and the command warns of that.
@@ -80,8 +83,8 @@ With `--json` it prints `{path, created, updated, skipped_ephemerals}`.
 )"},
     {"mv", R"(
 The destination is the znode's new path, and must not exist. The command keeps what `quorate cp` keeps. It refuses
-a subtree that contains an ephemeral znode, or a znode that you may not delete. With
-`--json` it prints `{path, moved, atomic}`.
+a destination that is less guarded, and a subtree that contains an ephemeral znode or a znode that you may not delete.
+With `--json` it prints `{path, moved, atomic}`.
 
 The move is one transaction if the subtree has at most 2,500 znodes and fits into one request. A larger subtree is
 copied first, and the original is then deleted in batches. The command stops if a znode no longer equals its copy, so a
