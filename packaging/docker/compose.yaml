@@ -24,7 +24,11 @@ x-environment: &environment
     server.2=quorate2:2888:3888;2181
     server.3=quorate3:2888:3888;2181
   ZOO_4LW_COMMANDS_WHITELIST: srvr,ruok,mntr,conf
-  ZOO_CFG_EXTRA: clusterSecretFile=/secret/cluster-secret quorumListenOnAllIPs=true
+  # Docker forwards the ports below, so your own machine counts as remote. The second line gives it the console and the
+  # whole history without a login. Remove that line if you publish a port beyond 127.0.0.1.
+  ZOO_CFG_EXTRA: >-
+    clusterSecretFile=/secret/cluster-secret quorumListenOnAllIPs=true
+    admin.anonymousReads=true history.showRemovedTo=anyone
 
 services:
   # Builds the image, and creates the secret with which the servers authenticate each other, once.

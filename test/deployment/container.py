@@ -3,6 +3,8 @@
 No image is built; test/deployment/kubernetes.py does that.
 """
 
+import contextlib
+import http.client
 import os
 import pathlib
 import re
@@ -332,6 +334,9 @@ def compose(engine):
     started, secret = up()
     same(len(started), 3, "servers")
     same(started[0].session().create("/kept").error, 0, "create")
+    with contextlib.closing(http.client.HTTPConnection(started[0].address, 8080, timeout=60)) as link:
+        link.request("GET", "/api/v1/children?path=/")
+        check(b"kept" in link.getresponse().read(), "the console needs a login from outside the container")
     for container in started:
         same(container.stop(), 0, f"exit code of {container.name}")
     started, same_secret = up()

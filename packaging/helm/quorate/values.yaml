@@ -71,7 +71,7 @@ tls:
 
 # The admin server and the web console, on port 8080. `kubectl port-forward` always reaches them.
 admin:
-  # true opens the port to other pods, and adds it to the client service.
+  # true opens the port to other pods, and adds it to the client service. They need a login to see znodes.
   expose: false
 
 # Kubernetes does not allow these to change after the installation, except for `guard`.

@@ -32,7 +32,8 @@ same port as the server that you name. Name every server if their ports differ, 
     {"Logging in to the admin port", R"(
 `sessions`, `locks`, `top`, `why`, `doctor`, `correct-time`, `migrate` and `backup` use the admin port, and need no
 session. `doctor` also opens a session on each healthy member, to test whether a client is accepted there. If you give
-several logins, the commands try each in turn until one is accepted.
+several logins, the commands try each in turn until one is accepted. From another machine, the commands that show
+znodes or sessions need a login, unless the server has `admin.anonymousReads=true`.
 
 A digest password is part of the request, so use HTTPS over a network. A SASL password is not sent. With Kerberos, name
 the server by the host in its principal. A certificate needs HTTPS with `admin.wantClientAuth=true` or
