@@ -176,7 +176,9 @@ struct ChangePage {
   Position start{};
   Position next{};  // Where to go on. With an ordinal other than 0, it lies within a transaction.
   State state = State::at_end;
-  // A change or its data is withheld by an ACL, or history.exclude covers some of the znodes.
+  // A change or its data is withheld by an ACL, or history.exclude covers some of the znodes. A remote client also
+  // does not get values that were removed before its session began (docs/history.md). If that causes the state
+  // not_kept, this is true, and in a real gap it is false.
   bool is_incomplete = false;
   std::int64_t oldest_zxid = 0;     // This server has no change before it.
   std::int64_t oldest_time_ms = 0;  // The earliest time that it can find.

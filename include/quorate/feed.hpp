@@ -29,7 +29,7 @@ struct ChangeBatch {
   std::vector<Change> changes{};
   Position next{};  // Store these two with the results of the batch, to resume after a restart.
   std::string cluster_id{};
-  // Since the previous batch, an ACL has withheld a change or its data, or history.exclude applied.
+  // Since the previous batch, the server has withheld a change or its data, or history.exclude applied.
   bool is_incomplete = false;
 };
 
@@ -42,8 +42,9 @@ class ChangeFeed {
   ~ChangeFeed();
 
   // Waits for the next changes. A timeout of 0 means Options::call_timeout. After an error nothing is lost, and it can
-  // be called again. Errors: deadline_exceeded (nothing has changed), history_gap (no server has the next changes, or
-  // the position is another cluster's), unimplemented (no server keeps history), bad_arguments, and the session's end.
+  // be called again. Errors: deadline_exceeded (nothing has changed), history_gap (no server has the next changes,
+  // they hold values that were removed before this remote session began, or the position is another cluster's),
+  // unimplemented (no server keeps history), bad_arguments, and the session's end.
   Result<ChangeBatch> next(Duration timeout = {});
   // Everything before it has been returned by next(). It advances while the subtree is quiet too. Empty until the feed
   // has found its start.

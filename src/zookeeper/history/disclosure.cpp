@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "zookeeper/history/paths.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
@@ -103,7 +104,52 @@ class Viewer {
     return change.position.zxid <= recorder_.final_acls().unknown_through() ? std::nullopt : std::optional(granted);
   }
 
+  // Whether the change was made before the caller came, and nothing names the caller (H-418). Only the ACLs of that
+  // time count, because anybody may put a name into the ACL of an open znode afterwards.
+  [[nodiscard]] bool came_after(const zk::Change& change) {
+    return change.position.zxid <= request_.concealed_through && !is_named_by(change.before) &&
+           !is_named_by(change.after) && !has_own_grant(change.path);
+  }
+
+  // Whether the znode still is as the change has left it, so that getData and getACL would show the same. The data is
+  // compared too, because a multi can create a znode twice with the same Stat.
+  [[nodiscard]] bool is_current(const zk::Change& change) const {
+    const std::optional<tree::ZnodeView> present = tree_.find(change.path);
+    if (!present || !change.after || change.type == zk::ChangeType::acl_changed) {
+      return false;
+    }
+    const zk::ZnodeImage& image = *change.after;
+    const tree::Stat& stat = present->stat;
+    return raw(stat.czxid) == image.czxid && raw(stat.mzxid) == image.mzxid && stat.version == image.version &&
+           stat.aversion == image.aversion && stat.data_length == image.data_length &&
+           (!image.has_data || present->data == image.data);
+  }
+
  private:
+  // An address is no login, so an `ip` entry counts as little as world:anyone.
+  [[nodiscard]] bool is_named_by(const std::optional<zk::ZnodeImage>& image) const {
+    return image && std::ranges::any_of(image->acl, [this](const zk::AclEntry& entry) {
+             const tree::Identity named{.scheme = entry.scheme, .id = entry.id};
+             const auto is_own = [&named](const tree::Identity& own) { return tree::matches(named, own); };
+             return (entry.permissions & may::read) != 0 && tree::is_login(named) &&
+                    std::ranges::any_of(credentials_, is_own);
+           });
+  }
+
+  [[nodiscard]] bool has_own_grant(std::string_view path) {
+    if (!own_rules_) {
+      own_rules_.emplace();
+      for (const tree::Identity& own : credentials_) {
+        if (tree::is_login(own)) {
+          std::ranges::copy(tree_.access().rules_of(own), std::back_inserter(*own_rules_));
+        }
+      }
+    }
+    return std::ranges::any_of(*own_rules_, [path](const tree::AccessRule& rule) {
+      return rule.is_grant() && tree::lies_within(path, rule.target);
+    });
+  }
+
   std::int32_t granted_finally(const zk::Acl& last) {
     const auto [known, is_new] = by_final_acl_.try_emplace(&last, 0);
     known->second = is_new ? granted_by(last) : known->second;
@@ -123,6 +169,7 @@ class Viewer {
   const tree::Tree& tree_;
   const Recorder& recorder_;
   bool sees_all_;
+  std::optional<std::vector<tree::AccessRule>> own_rules_;
   std::map<std::string, bool> listable_;
   std::map<tree::AclId, std::int32_t> by_present_acl_;
   std::map<const zk::Acl*, std::int32_t> by_final_acl_;
@@ -174,7 +221,23 @@ void disclose_rules(zk::ChangePage& page, bool is_operator) {
   }
 }
 
+// Ends a forward page before the change at `position`. If the page starts there, it reports a gap up to `last_zxid`.
+void end_before(zk::ChangePage& page, zk::Position position, std::int64_t last_zxid, bool is_concealed) {
+  const bool is_first = position == page.start;
+  page.state = is_first ? zk::ChangePage::State::not_kept : zk::ChangePage::State::more;
+  page.next = is_first ? zk::Position{last_zxid + 1} : position;
+  page.is_incomplete = is_first ? is_concealed : page.is_incomplete;
+  std::erase_if(page.unseen, [position](const zk::UnseenChange& each) { return each.position >= position; });
+}
+
 }  // namespace
+
+std::int64_t concealed_through(Audience audience, bool is_local, Zxid arrival, tree::CredentialsView credentials,
+                               const tree::Tree& tree) {
+  const bool sees_removed = audience == Audience::anyone || (audience == Audience::local && is_local) ||
+                            tree.access().is_operator(credentials);
+  return sees_removed ? 0 : raw(std::min(arrival, tree.last_zxid()));
+}
 
 // Erased changes are older than all others, so they come first in a forward page and last in a backward page.
 void hide_erased(zk::ChangePage& page, bool is_backwards, const wire::Erasure& erasure) {
@@ -204,6 +267,10 @@ void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::C
   for (const std::string& top : recorder.excluded()) {
     page.is_incomplete = page.is_incomplete || overlaps(request.path, query.recursive, top);
   }
+  // On a page that reports a gap, this flag says only whether the gap is the caller's own (H-419).
+  page.is_incomplete = page.is_incomplete && page.state != zk::ChangePage::State::not_kept;
+  // The other queries search for some changes, and their readers expect that others are hidden.
+  const bool wants_every_change = !query.backwards && !query.only_deletes && query.only_tokens.empty();
   const auto hide = [&](const zk::Change& change) {
     page.is_incomplete = true;
     if (!query.only_tokens.empty()) {
@@ -226,15 +293,26 @@ void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::C
     const std::optional<std::int32_t> later = viewer.granted_later(change);
     const std::optional<bool> is_listed = viewer.might_list(change);
     if (((!later && query.with_data) || !is_listed) && !query.backwards) {
-      const bool is_first = change.position == page.start;
-      page.state = is_first ? zk::ChangePage::State::not_kept : zk::ChangePage::State::more;
-      page.next = is_first ? zk::Position{recorder.final_acls().unknown_through() + 1} : change.position;
-      std::erase_if(page.unseen, [&](const zk::UnseenChange& each) { return each.position >= change.position; });
+      end_before(page, change.position, recorder.final_acls().unknown_through(), /*is_concealed=*/false);
       return;
     }
     if (!is_listed.value_or(false)) {
       hide(change);
       continue;
+    }
+    if (viewer.came_after(change)) {
+      if (!viewer.is_current(change)) {
+        if (wants_every_change) {
+          end_before(page, change.position, request.concealed_through, /*is_concealed=*/true);
+          return;
+        }
+        hide(change);
+        continue;
+      }
+      change.author.reset();
+      if (change.type == zk::ChangeType::data_changed) {
+        change.before->granted = 0;
+      }
     }
     page.is_incomplete = (!withhold_from(change, later.value_or(0)) && query.with_data) || page.is_incomplete;
     page.changes.push_back(std::move(change));

@@ -1,13 +1,19 @@
 #pragma once
 
-// Filters the history down to what a caller may see (H-411 to H-414).
+// Filters the history down to what a caller may see (H-411 to H-419).
 
+#include <cstdint>
 #include <quorate/changes.hpp>
 
+#include "zookeeper/history/audience.hpp"
 #include "zookeeper/history/recorder.hpp"
 #include "zookeeper/tree/tree.hpp"
 
 namespace quorate::history {
+
+// Returns ChangesRequest::concealed_through for a caller that came at the zxid `arrival` (H-418).
+[[nodiscard]] std::int64_t concealed_through(Audience audience, bool is_local, Zxid arrival,
+                                             tree::CredentialsView credentials, const tree::Tree& tree);
 
 // Removes the erased changes from a page that search() returned, and reports a gap in their place. The journal files
 // may still contain such changes, because erasing them on disk takes time and may fail (H-312).
@@ -19,7 +25,8 @@ void hide_erased(zk::ChangePage& page, bool is_backwards, const wire::Erasure& e
 //
 // If a znode may have been deleted within a gap of the history, its last ACL is unknown, so access cannot be checked.
 // For a forward query with data, the page then ends before that znode's change, and the next page has the state
-// not_kept. That makes a client that follows the changes try another server.
+// not_kept. That makes a client that follows the changes try another server. A change that is concealed from a caller
+// who came later ends a forward page in the same way, so that no reader can miss it unawares (H-419).
 void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::CredentialsView credentials,
               const tree::Tree& tree, const Recorder& recorder);
 

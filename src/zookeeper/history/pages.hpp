@@ -25,6 +25,10 @@ struct Range {
 // history, so does the position. Errors: those of `pages`.
 [[nodiscard]] zk::Result<zk::Position> position_at(const PageSource& pages, std::int64_t time_ms);
 
+// Checks a forward page that was asked for at `from`, for a reader that needs every change with its old value. Fails
+// with no_auth if some are concealed from a caller who came later (H-419), and with history_gap.
+[[nodiscard]] zk::Result<void> check_unbroken(const std::string& path, zk::Position from, const zk::ChangePage& page);
+
 // Adds the changes in `range` to `into`. `how` supplies `recursive` and `with_data`. Fails with no_auth if changes are
 // withheld, with limit_reached once `into` exceeds `memory_bytes_max`, with history_gap, or with an error of `pages`.
 [[nodiscard]] zk::Result<void> read_changes(const PageSource& pages, const std::string& path, zk::ChangeQuery how,

@@ -17,7 +17,12 @@ using State = zk::ChangePage::State;
 class BlockSearch {
  public:
   BlockSearch(BlockSource& blocks, const wire::ChangesRequest& request, const SearchBounds& bounds)
-      : blocks_(blocks), path_(request.path), query_(request.query), secret_(request.cluster_secret), bounds_(bounds) {}
+      : blocks_(blocks),
+        path_(request.path),
+        query_(request.query),
+        secret_(request.cluster_secret),
+        concealed_through_(request.concealed_through),
+        bounds_(bounds) {}
 
   zk::ChangePage run() {
     page_.start = std::max(query_.from ? *query_.from : position_of_time(), zk::Position{.zxid = 1});
@@ -249,7 +254,9 @@ class BlockSearch {
       return change.has_value();
     }
     change->session_token = query_.with_tokens ? token_of(change->author->session_id) : 0;
-    page_bytes_ += wire::reply_bytes_of(*change);
+    // Where a page ends would otherwise tell the exact length of a concealed value or name (H-418).
+    const std::size_t unit = match.entry.zxid <= concealed_through_ ? concealed_unit_bytes : 1;
+    page_bytes_ += (wire::reply_bytes_of(*change) + unit - 1) / unit * unit;
     if (is_at_path(change->path)) {
       page_.changes.push_back(std::move(*change));
     } else {
@@ -267,12 +274,14 @@ class BlockSearch {
   }
 
   static constexpr std::size_t block_cost_bytes_min = 4096;
+  static constexpr std::size_t concealed_unit_bytes = 1024;
   static constexpr std::size_t unseen_max = 10'000;
 
   BlockSource& blocks_;
   const std::string_view path_;
   const zk::ChangeQuery& query_;
   const std::uint64_t secret_;
+  const std::int64_t concealed_through_;
   const SearchBounds& bounds_;
   std::int64_t last_session_ = 0;  // A cache for token_of().
   std::uint64_t last_token_ = 0;

@@ -149,7 +149,10 @@ export function History({ path, exists, revision, onUndo }: HistoryProps): JSX.E
       <HistoryFilters onChange={(changed) => setFilters((old) => ({ ...old, ...changed }))} />
       <ErrorNotice error={error} />
       {data?.incomplete && (
-        <p class="notice warn">Some changes, values or authors are hidden by an ACL or by history.exclude.</p>
+        <p class="notice warn">
+          Some changes, values or authors are hidden by an ACL, history.exclude or history.showRemovedTo. An operator's
+          login may show more.
+        </p>
       )}
       {data && data.gaps > 0 && (
         <p class="notice warn">

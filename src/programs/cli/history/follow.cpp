@@ -42,7 +42,7 @@ zk::Result<void> print_feed(zk::Client& client, const znodes::Arguments& argumen
       return std::unexpected(batch.error());
     }
     if (batch->is_incomplete && !std::exchange(has_warned, true)) {
-      report("watch", "some changes or values are hidden by an ACL or by history.exclude");
+      report("watch", "some changes or values are hidden by an ACL, history.exclude or history.showRemovedTo");
     }
     for (std::size_t at = 0; at < batch->changes.size() && left > 0; ++at, --left) {
       print_followed(arguments, batch->changes[at]);

@@ -241,7 +241,9 @@ zk::Result<void> run_history(zk::Client& client, const znodes::Arguments& argume
                                              : print_entries(reader, *listing, arguments);
   if (is_incomplete.value_or(false)) {
     (void)flush_stdout();
-    report("history", "some changes, values or authors are hidden by an ACL or by history.exclude");
+    report("history",
+           "some changes, values or authors are hidden by an ACL, history.exclude or history.showRemovedTo; "
+           "an operator's --auth, or the server's loopback address, may show more");
   }
   return znodes::outcome_of(is_incomplete);
 }

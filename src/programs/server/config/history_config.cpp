@@ -87,10 +87,17 @@ HistoryConfig read_history_config(const GivenValues& values, std::vector<Finding
   if (bytes.value_or(0) < bytes_min) {
     refuse("history.maxSize", "at least 1MiB, with the unit MiB, GiB or TiB");
   }
+  const std::string audience = values.text("history.showRemovedTo");
+  if (audience != "named" && audience != "local" && audience != "anyone") {
+    refuse("history.showRemovedTo", "named, local or anyone");
+  }
   return {.is_enabled = values.is_true("history.enabled"),
           .age_ms_max = age_ms.value_or(0),
           .bytes_max = static_cast<std::uint64_t>(bytes.value_or(0)),
-          .excluded = read_exclusions(values, findings)};
+          .excluded = read_exclusions(values, findings),
+          .shows_removed_to = audience == "anyone"  ? history::Audience::anyone
+                              : audience == "local" ? history::Audience::local
+                                                    : history::Audience::named};
 }
 
 }  // namespace quorate::server

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "zookeeper/history/audience.hpp"
+
 namespace quorate::server {
 
 class GivenValues;
@@ -16,6 +18,7 @@ struct HistoryConfig {
   std::int64_t age_ms_max = 86'400'000;
   std::uint64_t bytes_max = 1U << 30;
   std::vector<std::string> excluded;
+  history::Audience shows_removed_to = history::Audience::local;
 };
 
 // A value that cannot be read is an error in `findings`.

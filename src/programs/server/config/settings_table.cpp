@@ -251,6 +251,8 @@ constexpr std::array history_rows = std::to_array<Setting>({
      "The most disk space that the history takes, in MiB, GiB or TiB. Quorate only."},
     {"history.exclude", "", Kind::text, "", 0, 0, "list", Effect::active,
      "Subtrees that are [not recorded](history.md#keep-secrets-out). Quorate only.", false, Protection::subtrees},
+    {"history.showRemovedTo", "", Kind::text, "local", 0, 0, "named, local or anyone", Effect::active,
+     "Who may read [values that were removed](history.md#removed-values) before they connected: named, local or anyone. Quorate only."},
 });
 
 constexpr std::array migration_rows = std::to_array<Setting>({

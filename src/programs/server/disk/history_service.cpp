@@ -142,6 +142,8 @@ void HistoryService::ask(replica::HistoryRequest asked, Receiver done) {
   } else {
     request->query.time_ms = replica_.tree().corrections().log_time_of(request->query.time_ms);
     request->cluster_secret = replica_.tree().hash_secret();
+    request->concealed_through = history::concealed_through(config_.shows_removed_to, asked.is_local, asked.arrival,
+                                                            asked.credentials(), replica_.tree());
     new_queries_.push_back({.request = std::move(*request),
                             .asked = std::move(asked),
                             .done = std::move(done),

@@ -38,7 +38,7 @@ class HistoryService {
   // The replica must not have applied an entry yet. If history is off, files of earlier runs still expire.
   HistoryService(const Config& config, storage::DataDirectory& directory, replica::Replica& replica, Inbox& inbox);
 
-  // `done` runs once, possibly before this returns. Only the body and the logins of `asked` are used.
+  // `done` runs once, possibly before this returns. The connection of `asked` is not used.
   void ask(replica::HistoryRequest asked, Receiver done);
   // Passes sealed blocks to the journal's thread, and answers waiting requests. Returns true if it handled a request,
   // or more are waiting.

@@ -246,6 +246,24 @@ void HistoryChecker::check_page(const wire::ChangesRequest& request, const zk::C
   }
 }
 
+void HistoryChecker::check_stranger(const zk::ChangePage& page, std::int64_t arrival) {
+  for (const zk::Change& change : page.changes) {
+    if (change.position.zxid > arrival) {
+      continue;
+    }
+    const zk::ZnodeImage* found = image_at(change.path, arrival);
+    const auto was_there = [found](const std::optional<zk::ZnodeImage>& shown) {
+      return !shown || (shown->czxid == found->czxid && (!shown->has_data || shown->data == found->data) &&
+                        (shown->data_length == 0 || shown->data_length == found->data_length));
+    };
+    if (judges_.checks("H-418") &&
+        (found == nullptr || change.author || !was_there(change.before) || !was_there(change.after))) {
+      judges_.violate("H-418", fmt::format("the change {} of {} shows a stranger what was gone when it came at zxid {}",
+                                           position_text(change.position), change.path, arrival));
+    }
+  }
+}
+
 void HistoryChecker::check_erasures(const zk::ChangePage& page, std::int64_t applied) {
   for (const zk::Change& change : page.changes) {
     for (auto each = erasures_.upper_bound(change.position.zxid); each != erasures_.end() && each->first <= applied;

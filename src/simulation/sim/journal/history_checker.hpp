@@ -26,6 +26,8 @@ class HistoryChecker {
   // Checks a page of changes that a server is about to send. `applied` is the last zxid that the server has applied.
   void check_page(const wire::ChangesRequest& request, const zk::ChangePage& page, tree::CredentialsView credentials,
                   std::int64_t applied);
+  // Checks that a page for a remote client without a login shows nothing that was removed up to the zxid `arrival`.
+  void check_stranger(const zk::ChangePage& page, std::int64_t arrival);
   // Checks that `changes` holds exactly the changes in [start, end) that match the request, oldest first.
   void check_all(RuleId rule, const wire::ChangesRequest& request, std::span<const zk::Change> changes,
                  zk::Position start, zk::Position end);

@@ -46,6 +46,29 @@ class PastReader final : public HistoryActor {
   }
 };
 
+class HistoryStranger final : public HistoryActor {
+ public:
+  using HistoryActor::HistoryActor;
+
+ private:
+  void act() override {
+    const zk::ChangeQuery query{.recursive = true,
+                                .backwards = prng_.chance(1, 2),
+                                .with_data = !prng_.chance(1, 4),
+                                .from = zk::Position{std::max<std::int64_t>(
+                                    prng_.chance(1, 2) ? draw_past() : started_at_ - prng_.between(0, 20), 1)}};
+    scope_.changes(shared_top, query, [this](const zk::Result<zk::ChangePage>& page) {
+      if (page) {
+        stage_.checker.check_stranger(*page, started_at_);
+      }
+      pause();
+    });
+  }
+
+  // All sessions of this process are created later, so this does not rely on the server's idea of the arrival.
+  const std::int64_t started_at_ = stage_.checker.last();
+};
+
 // Writes below /own, and sometimes undoes its writes. Nothing else changes /own, except that the servers delete empty
 // containers and expired TTL znodes.
 class Undoer final : public HistoryActor, private subtree::Host {
@@ -187,6 +210,8 @@ std::unique_ptr<Role> make_history_role(HistoryRoleKind kind, HistoryStage& stag
       return std::make_unique<FeedFollower>(stage, session, bookmark, prng);
     case HistoryRoleKind::past_reader:
       return std::make_unique<PastReader>(stage, session, prng);
+    case HistoryRoleKind::stranger:
+      return std::make_unique<HistoryStranger>(stage, session, prng);
     case HistoryRoleKind::undoer:
       return std::make_unique<Undoer>(stage, session, prng);
     case HistoryRoleKind::subtree_operator:

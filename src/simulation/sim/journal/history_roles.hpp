@@ -16,6 +16,7 @@ enum class HistoryRoleKind : std::uint8_t {
   writer,            // Makes changes of every kind below /shared.
   follower,          // Follows the changes below /shared through a change feed.
   past_reader,       // Reads past states of /shared.
+  stranger,          // Reads the changes of /shared without a login.
   undoer,            // Changes /own, and undoes those changes.
   subtree_operator,  // Copies, moves, imports, deletes and undoes subtrees of /work, and changes their ACLs.
   competitor,        // Changes /work concurrently with the subtree operator.

@@ -36,7 +36,7 @@ void HistoryWorkload::begin() {
   using enum HistoryRoleKind;
   const auto breaks_per_mille = static_cast<std::uint64_t>(prng_.between(0, 20));
   for (const HistoryRoleKind kind :
-       {writer, writer, follower, follower, past_reader, undoer, subtree_operator, competitor}) {
+       {writer, writer, follower, follower, past_reader, stranger, undoer, subtree_operator, competitor}) {
     Client& client = *clients_.emplace_back(
         new Client{.kind = kind, .driver = ClientDriver(stage_.around.scheduler, servers_, Prng(prng_.next_u64()))});
     client.driver.set_breaks_per_mille(breaks_per_mille);
@@ -54,7 +54,9 @@ void HistoryWorkload::start(Client& client) {
   options.session_timeout = zk::Duration(prng_.between(2000, 6000));
   options.call_timeout = zk::Duration(prng_.between(500, 5000));
   options.renew_session = true;
-  options.credentials = {{"digest", std::string(operator_secret)}};
+  if (client.kind != HistoryRoleKind::stranger) {
+    options.credentials = {{"digest", std::string(operator_secret)}};
+  }
   if (client.kind == HistoryRoleKind::undoer || client.kind == HistoryRoleKind::subtree_operator) {
     // With such a small limit, most operations need several requests.
     options.max_request_bytes = static_cast<std::size_t>(prng_.between(1024, 2500));

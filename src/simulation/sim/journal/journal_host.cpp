@@ -229,7 +229,16 @@ void JournalHost::audit() {
     query.from = zk::Position{zxid, prng_.chance(1, 4) ? 1 : 0};
   }
   const std::size_t login = prng_.below(logins.size() + 1);
-  border_ = find(request, std::span(logins).subspan(login, login < logins.size() ? 1 : 0)).next;
+  const tree::CredentialsView credentials = std::span(logins).subspan(login, login < logins.size() ? 1 : 0);
+  const bool is_local = prng_.chance(1, 2);
+  const std::int64_t arrival = std::min(zxid + prng_.between(0, 20), applied());
+  request.concealed_through =
+      history::concealed_through(history::Audience::local, is_local, Zxid{arrival}, credentials, replica_->tree());
+  const zk::ChangePage page = find(request, credentials);
+  if (!is_local && credentials.empty()) {
+    stage_.checker.check_stranger(page, arrival);
+  }
+  border_ = page.next;
 }
 
 zk::ChangePage JournalHost::find(const wire::ChangesRequest& request, tree::CredentialsView credentials) {
@@ -246,7 +255,9 @@ zk::ChangePage JournalHost::find(const wire::ChangesRequest& request, tree::Cred
   check_unrecorded(page);
   history::disclose(page, request, credentials, replica_->tree(), *recorder_);
   gaps_.explain(std::max(recorder_->dropped_through(), stage_.checker.last_erasure()));
-  gaps_.check(request.query, page, applied(), is_damaged_);
+  if (!wire::is_concealed_gap(page) || page.next.zxid != request.concealed_through + 1) {
+    gaps_.check(request.query, page, applied(), is_damaged_);
+  }
   stage_.checker.check_page(request, page, credentials, applied());
   if (page.state == zk::ChangePage::State::not_kept) {
     stage_.count(HistoryGoal::in_gap);
@@ -282,10 +293,12 @@ void JournalHost::check_unrecorded(const zk::ChangePage& page) {
 }
 
 replica::HistoryAnswer JournalHost::answer(const replica::HistoryRequest& request) {
-  const std::optional<wire::ChangesRequest> decoded = wire::decode_changes_request(request.body);
+  std::optional<wire::ChangesRequest> decoded = wire::decode_changes_request(request.body);
   if (!decoded) {
     return {.status = tree::Status::bad_arguments};
   }
+  decoded->concealed_through = history::concealed_through(history::Audience::local, request.is_local, request.arrival,
+                                                          request.credentials(), replica_->tree());
   return {.body = wire::encode_change_page(find(*decoded, request.credentials()))};
 }
 

@@ -29,8 +29,8 @@ zk::Result<void> visit_transactions(const PageSource& pages, const UndoScope& sc
     if (!page) {
       return std::unexpected(page.error());
     }
-    if (page->state == zk::ChangePage::State::not_kept || page->next == from) {
-      return zk::error(zk::Code::history_gap, "the history has a gap up to " + hex_id(page->next.zxid - 1));
+    if (const zk::Result<void> unbroken = check_unbroken(scope.path, from, *page); !unbroken) {
+      return std::unexpected(unbroken.error());
     }
     for (const zk::Change& change : page->changes) {
       if (change.cause != zk::ChangeCause::request || change.position.zxid > now) {

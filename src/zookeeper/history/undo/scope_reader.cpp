@@ -4,7 +4,6 @@
 #include <ranges>
 #include <set>
 
-#include "support/base/text.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/wire/zookeeper/client/changes.hpp"
 
@@ -56,8 +55,8 @@ zk::Result<bool> ScopeReader::scan(const std::string& path, zk::ChangeQuery& que
     if (!page) {
       return std::unexpected(page.error());
     }
-    if (page->state == zk::ChangePage::State::not_kept || page->next == query.from) {
-      return zk::error(zk::Code::history_gap, "the history has a gap up to " + hex_id(page->next.zxid - 1));
+    if (const zk::Result<void> unbroken = check_unbroken(path, *query.from, *page); !unbroken) {
+      return std::unexpected(unbroken.error());
     }
     for (zk::Change& change : page->changes) {
       if (change.position.zxid <= through) {

@@ -69,7 +69,8 @@ void write_differences(JsonWriter& json, std::string_view before, std::string_vi
 
 void ask_for_changes(ReadGate& gate, const ApiCall& call, const wire::ChangesRequest& request,
                      std::move_only_function<void(zk::ChangePage, bool was_stale)> then, bool may_refuse) {
-  replica::HistoryRequest asked{.body = wire::encode_changes_request(request.path, request.query)};
+  replica::HistoryRequest asked{.body = wire::encode_changes_request(request.path, request.query),
+                                .is_local = call.caller().is_local};
   for (const auto& [scheme, id] : call.caller().credentials()) {
     asked.logins.push_back({.scheme = std::string(scheme), .id = std::string(id)});
   }
@@ -86,6 +87,7 @@ void ask_for_changes(ReadGate& gate, const ApiCall& call, const wire::ChangesReq
   };
   if (!gate.host().post_to_loop([call, asked = std::move(asked), receive = std::move(receive)](MainLoop& loop) mutable {
         if (require_complete_tree(loop.replica(), call)) {
+          asked.arrival = call.arrival(loop.replica().tree().last_zxid());
           loop.ask_history(std::move(asked), std::bind_front(std::move(receive), loop.is_stale()));
         }
       }) &&

@@ -214,11 +214,11 @@ Change +Sides
   author              Author?        Null without the admin permission.
 Changes
   changes             Change[]       An answer may have none and still advance.
-  state               more|at_end|not_kept not_kept: this server lacks the changes up to next_zxid.
+  state               more|at_end|not_kept not_kept: the changes up to next_zxid are missing or withheld.
   cluster             string
   next_zxid           hex
   next_ordinal        integer        Not 0 if the answer ends within a transaction.
-  incomplete          boolean        An ACL or history.exclude hides a change or a value.
+  incomplete          boolean        An ACL, history.exclude or history.showRemovedTo hides a change or a value.
   stale               boolean        The server has no leader or is catching up, so others may have later changes.
   oldest_zxid         hex
   oldest_time_ms      integer
@@ -252,7 +252,7 @@ History
   rows                HistoryRow[]   Newest first.
   more                boolean
   gaps                integer
-  incomplete          boolean        An ACL or history.exclude hides a change or a value.
+  incomplete          boolean        An ACL, history.exclude or history.showRemovedTo hides a change or a value.
 UndoDifference
   reason              string
   count               integer

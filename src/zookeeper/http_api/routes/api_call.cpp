@@ -18,6 +18,7 @@ struct ApiCall::Exchange {
   std::string fault;
   net::http::Responder responder;
   const ApiRoute* route;
+  mutable std::optional<Zxid> arrival{};
 };
 
 struct ApiCall::Meter {
@@ -37,6 +38,11 @@ ApiCall::ApiCall(const ApiRoute* route, const net::http::Request& request, const
 
 const std::string& ApiCall::fault() const {
   return exchange_->fault;
+}
+
+Zxid ApiCall::arrival(Zxid now) const {
+  exchange_->arrival = exchange_->arrival.value_or(now);
+  return *exchange_->arrival;
 }
 
 ApiCall ApiCall::with_caller(Caller caller) const {

@@ -102,11 +102,13 @@ class MemoryHost final : public Host, public MainLoop {
   [[nodiscard]] replica::TrafficSample& traffic() override { return traffic_; }
   void ask_history(replica::HistoryRequest request, std::move_only_function<void(Page)> done) override {
     const tree::Tree& tree = server.replica.tree();
-    const wire::ChangesRequest asked = wire::decode_changes_request(request.body).value_or(wire::ChangesRequest());
+    wire::ChangesRequest asked = wire::decode_changes_request(request.body).value_or(wire::ChangesRequest());
     if (!tree.permits(request.credentials(), asked.path, tree::Right::exists)) {
       done(std::unexpected(tree::Status::no_auth));
       return;
     }
+    asked.concealed_through = history::concealed_through(history::Audience::local, request.is_local, request.arrival,
+                                                         request.credentials(), tree);
     zk::ChangePage page = recorder_.find(asked);
     history::disclose(page, asked, request.credentials(), tree, recorder_);
     done(std::move(page));

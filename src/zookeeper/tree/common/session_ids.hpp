@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "support/base/ids.hpp"
@@ -14,6 +15,13 @@ namespace quorate::tree {
   const std::uint64_t top = is_extended(server) ? (raw(server) % short_id_max) + 1 : raw(server);
   const std::uint64_t low = static_cast<std::uint64_t>(raw(zxid)) & ((std::uint64_t{1} << 56U) - 1);
   return SessionId{static_cast<std::int64_t>((top << 56U) | low)};
+}
+
+// The zxid since which the client of a session has been there, given that it has just connected at `connected` (H-418).
+// An id that ZooKeeper has made holds a time in place of a zxid. That is far higher, so the connection's zxid counts.
+[[nodiscard]] constexpr Zxid arrival_of(SessionId session, Zxid connected) {
+  constexpr std::int64_t low_bits = (std::int64_t{1} << 56U) - 1;
+  return std::min(connected, Zxid{(raw(connected) & ~low_bits) | (raw(session) & low_bits)});
 }
 
 // A credential of a session that unrelated HTTP requests use in turn. The history records each of its writes as that of

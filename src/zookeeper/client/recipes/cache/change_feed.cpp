@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/wire/zookeeper/client/changes.hpp"
 
 namespace quorate::client::recipes {
 
@@ -73,8 +74,10 @@ void ChangeFeed::on_page(zk::Result<zk::ChangePage> page) {
     fail({.code = zk::Code::history_gap,
           .message = path_ + ": the position belongs to another cluster; this one may have been restored"});
   } else if (page->state == zk::ChangePage::State::not_kept) {
+    const std::string why =
+        wire::is_concealed_gap(*page) ? "withheld: " + std::string(wire::concealed_text) : "not kept";
     gap_ = {.code = zk::Code::history_gap,
-            .message = path_ + ": the changes before zxid " + hex_id(page->next.zxid) + " are not kept"};
+            .message = path_ + ": the changes before zxid " + hex_id(page->next.zxid) + " are " + why};
     try_elsewhere(*gap_);
   } else {
     take_page(std::move(*page));

@@ -3,6 +3,7 @@
 // A getChanges request and its answer. The front passes the request to the I/O code that drives it, which has the
 // journal.
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,8 @@ struct HistoryRequest {
   std::string body{};  // The request body as received.
   std::vector<Login> logins{};
   bool is_access_trial = false;  // The body asks whom a change of rules would shut out.
+  bool is_local = false;         // The caller is on this machine, as far as the server can tell.
+  Zxid arrival{INT64_MAX};       // The zxid at which the caller came (H-418).
 
   // The result points into `logins`.
   [[nodiscard]] std::vector<tree::Identity> credentials() const {

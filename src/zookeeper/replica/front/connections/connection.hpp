@@ -186,6 +186,7 @@ struct Connection {
   };
   struct Session {  // SessionHandshake
     SessionId id{};
+    Zxid arrival{};  // The history may withhold what was removed up to this zxid (H-418).
     std::uint32_t generation = 0;
     std::int32_t timeout_ms = 0;
     bool with_read_only_flag = true;  // The ConnectResponse includes the readOnly flag.

@@ -1,11 +1,25 @@
 #include "zookeeper/replica/front/requests/history_reads.hpp"
 
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "zookeeper/tree/acl/address.hpp"
 #include "zookeeper/wire/zookeeper/replies.hpp"
 
 namespace quorate::replica {
+namespace {
+
+// An IPv4 address that is mapped into IPv6 reaches the front in its IPv4 form.
+bool is_loopback_client(const Connection& connection) {
+  const std::optional<tree::Address> address = tree::parse_address(connection.ip);
+  const auto is_in = [&address](std::string_view prefix) {
+    return tree::covers(*tree::parse_address_prefix(prefix), *address);
+  };
+  return address && (is_in("127.0.0.0/8") || is_in("::1"));
+}
+
+}  // namespace
 
 bool HistoryReads::execute(Connection& connection, std::int32_t xid, Zxid zxid, ByteView body, bool is_access_trial) {
   // This bounds the memory of pending requests, and is enough for any znode's path.
@@ -29,6 +43,8 @@ bool HistoryReads::execute(Connection& connection, std::int32_t xid, Zxid zxid, 
   }
   HistoryRequest& request = requests_.emplace_back(connection.self, std::string(body));
   request.is_access_trial = is_access_trial;
+  request.is_local = is_loopback_client(connection);
+  request.arrival = connection.session.arrival;
   for (const auto& [scheme, id] : connection.credentials()) {
     request.logins.push_back({.scheme = std::string(scheme), .id = std::string(id)});
   }

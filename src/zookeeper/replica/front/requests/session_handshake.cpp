@@ -7,6 +7,7 @@
 
 #include "support/base/ensure.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
+#include "zookeeper/tree/common/session_ids.hpp"
 #include "zookeeper/wire/zookeeper/jute.hpp"
 
 namespace quorate::replica {
@@ -192,6 +193,7 @@ void SessionHandshake::submit(Connection& connection, const wire::ConnectRequest
 void SessionHandshake::on_connected(Connection& connection, const MailItem& item) {
   ensure(connection.phase == Phase::connecting, "only a connection that asked for a session gets one");
   connection.session.id = item.session;
+  connection.session.arrival = tree::arrival_of(item.session, item.zxid);
   connection.session.generation = item.generation;
   connection.session.timeout_ms = item.timeout_ms;
   connection.last_zxid = item.zxid;
@@ -231,6 +233,7 @@ void SessionHandshake::begin_read_only(Connection& connection, const wire::Conne
     return;
   }
   connection.session.id = id;
+  connection.session.arrival = tree_.last_zxid();
   connection.session.is_read_only = true;
   connection.barrier.level = ReadLevel::session;  // Stronger read levels need a leader, so ignore the server's default.
   connection.last_zxid = tree_.last_zxid();

@@ -20,7 +20,18 @@ struct ChangesRequest {
   std::string path{};
   zk::ChangeQuery query{};           // Its `only_tokens` are sorted.
   std::uint64_t cluster_secret = 0;  // Keys the session tokens (H-416). The server adds it after decoding.
+  // The caller came at this zxid, and sees no value that was removed until then (H-418). It is 0 for a caller that may
+  // see all. The server adds it after decoding.
+  std::int64_t concealed_through = 0;
 };
+
+// Whether the page reports a gap that exists only for this caller, because it came later (H-419).
+[[nodiscard]] inline bool is_concealed_gap(const zk::ChangePage& page) {
+  return page.state == zk::ChangePage::State::not_kept && page.is_incomplete;
+}
+inline constexpr std::string_view concealed_text =
+    "a remote client cannot read values that were removed before it connected; an operator can, and so can a client "
+    "on the server's loopback address (see history.showRemovedTo)";
 
 [[nodiscard]] std::string encode_changes_request(std::string_view path, const zk::ChangeQuery& query);
 // Returns nothing if the body is malformed, a flag is unknown or a number is negative. The path is not validated.
