@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "zookeeper/history/disclosure.hpp"
+#include "zookeeper/history/disclosure/disclosure.hpp"
 #include "zookeeper/history/login_text.hpp"
 #include "zookeeper/history/testing/recorded.hpp"
 

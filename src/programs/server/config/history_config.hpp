@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "zookeeper/history/audience.hpp"
+#include "zookeeper/history/disclosure/audience.hpp"
 
 namespace quorate::server {
 

@@ -10,7 +10,7 @@
 #include "replicated_log/paxos/cluster.hpp"
 #include "support/base/text.hpp"
 #include "support/net/clock.hpp"
-#include "zookeeper/history/disclosure.hpp"
+#include "zookeeper/history/disclosure/disclosure.hpp"
 #include "zookeeper/history/times.hpp"
 #include "zookeeper/journal/replay_file.hpp"
 #include "zookeeper/tree/access/access_table.hpp"

@@ -6,7 +6,7 @@
 #include <iterator>
 #include <utility>
 
-#include "zookeeper/history/disclosure.hpp"
+#include "zookeeper/history/disclosure/disclosure.hpp"
 #include "zookeeper/journal/replay_file.hpp"
 #include "zookeeper/replica/front/auth/digest.hpp"
 

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "replicated_log/formats/feature_level.hpp"
-#include "zookeeper/history/disclosure.hpp"
+#include "zookeeper/history/disclosure/disclosure.hpp"
 #include "zookeeper/history/recorder.hpp"
 #include "zookeeper/http_api/host.hpp"
 #include "zookeeper/replica/testing/harness.hpp"

@@ -1,4 +1,4 @@
-#include "zookeeper/history/disclosure.hpp"
+#include "zookeeper/history/disclosure/disclosure.hpp"
 
 #include <algorithm>
 #include <iterator>

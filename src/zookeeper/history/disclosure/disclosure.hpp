@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <quorate/changes.hpp>
 
-#include "zookeeper/history/audience.hpp"
+#include "zookeeper/history/disclosure/audience.hpp"
 #include "zookeeper/history/recorder.hpp"
 #include "zookeeper/tree/tree.hpp"
 

@@ -1,6 +1,6 @@
 // What the history conceals from a caller that came later (H-418, H-419).
 
-#include "zookeeper/history/disclosure.hpp"
+#include "zookeeper/history/disclosure/disclosure.hpp"
 
 #include <functional>
 #include <gtest/gtest.h>
