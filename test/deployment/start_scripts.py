@@ -175,13 +175,31 @@ def options_in_unread_files_are_refused(here, _options):
         here.refuses(f"write {key}", SERVER_JVMFLAGS=LOGIN)
 
 
+def passwords_are_no_arguments(here, _options):
+    """The binary's stand-in records the arguments as they are before the server can blank them."""
+    binary = here.home / "bin/quorate"
+    real = binary.resolve()
+    binary.unlink()
+    binary.write_text(f'#!/bin/sh\necho "$*" >>{here.home}/arguments\nexec {real} "$@"\n')
+    binary.chmod(0o755)
+    with here.running(JAVA_TOOL_OPTIONS=f"-Dzookeeper.DigestAuthenticationProvider.superDigest={servers.SUPER_DIGEST} "
+                                        "'-Dzookeeper.ssl.keyStore.password=two words' -Dzookeeper.snapCount=77"):
+        arguments = (here.home / "arguments").read_text()
+        check("snapCount=77" in arguments and "words" not in arguments and "super:" not in arguments, arguments)
+        with contextlib.closing(protocol.opened(here.port)) as client:
+            same(client.create("/closed", acl=[(protocol.ALL, "digest", "ann:hash")]).error, 0, "create")
+        done = subprocess.run([real, "get", "/closed", "--server", f"127.0.0.1:{here.port}"], capture_output=True,
+                              env={"QUORATE_AUTH": "super:secret"}, timeout=60, check=False)
+        same(done.returncode, 0, f"the super user's read: {done.stderr}")
+
+
 def main():
     options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     shared = (declared_options_count, mangled_options_are_refused, paths_need_not_be_ascii,
               a_bare_mount_point_is_refused, the_status_of_a_tls_port)
     own = (other_names_of_the_clients_stores, the_script_reads_the_file_as_the_server_does,
-           options_in_unread_files_are_refused)
+           options_in_unread_files_are_refused, passwords_are_no_arguments)
     for case in shared + (() if options.zookeeper else own):
         with tempfile.TemporaryDirectory(prefix="quorate-test-scripts-") as home:
             report.run(case.__name__.replace("_", " "), case, Installation(options, pathlib.Path(home)), options)

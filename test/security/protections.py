@@ -146,7 +146,7 @@ def store_passwords_in_any_encoding(options, home):
     store = certificates.Authority(home).issue("server").key_store("p12")
     (home / "zoo.cfg").write_text(site(home) + f"secureClientPort={servers.free_port()}\n"
                                   f"secureClientPortAddress=127.0.0.1\nssl.keyStore.location={store}\n"
-                                  f"ssl.keyStore.passwordPath={home}/password\n")
+                                  f"ssl.keyStore.passwordPath={home}/password\nssl.clientAuth=none\n")
     for encoding in ("utf-8", "utf-8-sig", "utf-16"):
         (home / "password").write_bytes(f"{certificates.PASSWORD}\r\n".encode(encoding))
         code, said = run(options, "check-config", home / "zoo.cfg")

@@ -3,10 +3,18 @@
 # caller sources files.sh, turns globbing off, and defines say and fail.
 # shellcheck disable=SC2154  # `config` and `flags` are the caller's variables.
 
-# Passes KEY=VALUE to the server unless zoo.cfg sets that key.
+# Passes KEY=VALUE to the server unless zoo.cfg sets that key. A secret goes through a descriptor, because every user
+# can see the arguments.
 set_default() {
-  local key=${1%%=*}
-  config_value "$config" "${key#zookeeper.}" >/dev/null || flags+=(--set "$1")
+  local key=${1%%=*} descriptor
+  if config_value "$config" "${key#zookeeper.}" >/dev/null; then
+    return 0
+  elif [[ ${1,,} =~ (password|superdigest)= ]]; then
+    exec {descriptor}<<<"$1"
+    flags+=(--set "@/dev/fd/$descriptor")
+  else
+    flags+=(--set "$1")
+  fi
 }
 
 # Appends the options in the variable $1 to `java_options`. The JVM reads that variable itself, and allows quotes in it.
@@ -82,7 +90,7 @@ take_java_properties() {
       -Dzookeeper.*=* | -Djute.*=* | -Dznode.*=* | -Dreadonlymode.*=* | -Dfsync.*=* | -Djava.security.auth.login.config=*)
         "$1" "${word#-D}"
         ;;
-      # ZooKeeper falls back to this store. The server refuses to trust all of the system's authorities in its place.
+      # ZooKeeper falls back to this store. The server does not, and says which setting to use instead.
       -Djavax.net.ssl.trustStore=*) "$1" "${word#-D}" ;;
       -Djava.security.krb5.conf=*) export KRB5_CONFIG=${word#*=} ;;
       # ZooKeeper takes the default of its own two properties from this one.

@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <span>
+#include <string>
+#include <vector>
 
 #include "programs/cli/command_line.hpp"
 #include "programs/cli/guard/definitions.hpp"
 #include "programs/cli/guard/guard.hpp"
+#include "programs/cli/secret_arguments.hpp"
 #include "programs/server/process/process_facts.hpp"
 #include "zookeeper/client/io/sasl_login.hpp"
 
@@ -14,6 +18,12 @@ namespace quorate::cli {
 
 int run_commands(int count, char** arguments, std::initializer_list<AddCommands> further) {
   server::fit_allocator_to_address_space();
+  // The commands read a copy, so that the passwords leave `ps` before anything else happens.
+  std::vector<std::string> copies(arguments, arguments + count);
+  blank_secret_arguments(std::span(arguments, copies.size()));
+  std::vector<char*> pointers(copies.size() + 1, nullptr);
+  std::ranges::transform(copies, pointers.begin(), [](std::string& word) { return word.data(); });
+  arguments = pointers.data();
   const int result = run_command_line([&](CLI::App& app, int& exit_code) {
     add_serve(app, exit_code);
     add_up(app, cut_up_command(count, arguments), exit_code);

@@ -63,6 +63,26 @@ void take_listen(const std::string& listen, std::vector<server::FlagValue>& flag
   flags.push_back({"clientPort", std::to_string(address->port), "--listen"});
 }
 
+// The start scripts pass a password as @FILE, because the arguments are visible until this process has blanked them.
+void take_assignment(const std::string& given, std::vector<server::FlagValue>& flags, server::ConfigReading& trouble) {
+  std::string assignment = given;
+  if (given.starts_with('@') && !given.contains('=')) {
+    const Result<std::string> text = server::read_config_file(given.substr(1));
+    if (!text) {
+      trouble.error("--set " + given, text.error().message);
+      return;
+    }
+    assignment = text->substr(0, text->size() - (text->ends_with('\n') ? 1 : 0));
+  }
+  const std::size_t equals = assignment.find('=');
+  if (equals == std::string::npos) {
+    trouble.error("--set", "expected --set NAME=VALUE");
+    return;
+  }
+  const std::string name = assignment.substr(0, equals);
+  flags.push_back({name, assignment.substr(equals + 1), "--set " + name});
+}
+
 // Reads ZooKeeper's positional arguments (operations 1.1). A single one is the configuration file, which is returned.
 // Otherwise they are clientPort dataDir [tickTime [maxClientCnxns]], and are added to `flags`.
 std::string take_positional(const std::vector<std::string>& positional, std::vector<server::FlagValue>& flags) {
@@ -86,7 +106,9 @@ std::shared_ptr<ConfigArguments> add_config_arguments(CLI::App& command) {
                   "Configuration file, or ZooKeeper's arguments: clientPort dataDir [tickTime [maxClientCnxns]]")
       ->expected(0, 4);
   command.add_option("--listen", arguments->listen, "Client address: PORT, HOST or HOST:PORT")->type_name("ADDRESS");
-  command.add_option("--set", arguments->assignments, "Set any setting; may be repeated")
+  command
+      .add_option("--set", arguments->assignments,
+                  "Set any setting; may be repeated. @FILE reads one NAME=VALUE from a file")
       ->type_name("NAME=VALUE")
       ->take_all()
       ->allow_extra_args(false);
@@ -126,13 +148,7 @@ server::ConfigReading read_configuration(const ConfigArguments& arguments) {
   }
   take_listen(arguments.listen, flags, trouble);
   for (const std::string& assignment : arguments.assignments) {
-    const std::size_t equals = assignment.find('=');
-    if (equals == std::string::npos) {
-      trouble.error("--set", "expected --set NAME=VALUE");
-      continue;
-    }
-    flags.push_back(
-        {assignment.substr(0, equals), assignment.substr(equals + 1), "--set " + assignment.substr(0, equals)});
+    take_assignment(assignment, flags, trouble);
   }
   server::ConfigReading reading = server::load_config(path, std::move(flags));
   std::error_code ignored;

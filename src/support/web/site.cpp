@@ -66,6 +66,13 @@ bool may_be_from_browser(const net::http::Request& request) {
          (request.header("accept-language") && !request.header("sec-fetch-mode") && request.method != "POST");
 }
 
+// A page cannot set Accept-Encoding. Browsers always offer deflate in it, except in a request for a range.
+bool looks_like_page(const net::http::Request& request) {
+  const bool has_browser_encoding =
+      request.header("accept-encoding").value_or("").contains("deflate") || request.header("range");
+  return is_from_browser(request) || (may_be_from_browser(request) && has_browser_encoding);
+}
+
 // Basic comes first, because Java's HttpClient and older versions of Python look only at the first challenge.
 std::span<const std::string_view> login_challenges(const net::http::Request& request) {
   static constexpr std::array<std::string_view, 2> challenges{R"(Basic realm="Quorate", charset="UTF-8")",

@@ -57,6 +57,19 @@ TEST(Site, AGetWithALanguageMayComeFromAPageOrAProgram) {
   }
 }
 
+TEST(Site, APageWithItsOwnUserAgentIsToldFromDeno) {
+  const auto is_page = [](Headers headers) {
+    headers.push_back({"user-agent", "Deno/2.8.0"});
+    return looks_like_page(with_headers(headers));
+  };
+  EXPECT_TRUE(is_page({{"accept-language", "*"}, {"accept-encoding", "gzip, deflate"}}));
+  EXPECT_TRUE(is_page({{"accept-language", "*"}, {"accept-encoding", "identity"}, {"range", "bytes=0-"}}));
+  EXPECT_TRUE(is_page({{"origin", "null"}}));
+  EXPECT_FALSE(is_page({{"accept-language", "*"}, {"accept-encoding", "gzip,br"}}));
+  EXPECT_FALSE(is_page({{"accept-encoding", "gzip, deflate"}}));
+  EXPECT_FALSE(is_page({{"accept-language", "*"}, {"accept-encoding", "gzip, deflate"}, {"sec-fetch-mode", "cors"}}));
+}
+
 TEST(Site, AChangeNeedsJsonAndItsOwnOrigin) {
   const auto is_accepted = [](const char* type, const char* origin) {
     return is_same_origin_json(with_headers({{"host", "localhost:8080"}, {"content-type", type}, {"origin", origin}}));

@@ -5,7 +5,10 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "programs/cli/connect/four_letter_word.hpp"
 #include "programs/cli/status/leader.hpp"
+#include "programs/cli/status/member_status.hpp"
+#include "programs/server/admin_port/http/cluster_id_header.hpp"
 #include "programs/server/admin_port/http/sasl_login.hpp"
 #include "support/auth/sasl.hpp"
 #include "support/base/text.hpp"
@@ -17,6 +20,7 @@ namespace quorate::cli::backup {
 namespace {
 
 constexpr std::uint16_t standard_admin_port = 8080;
+constexpr std::size_t owner_answer_bytes_max = 64U << 10;
 constexpr const char* certificate_advice =
     "the admin port takes certificates only with admin.forceHttps=true and admin.wantClientAuth=true";
 
@@ -24,8 +28,17 @@ bool names_admin_ports(const ClusterTarget& target) {
   return !target.admin_ports().empty() || target.source() == ClusterTarget::Source::standard_port;
 }
 
-// Asks the server at this client port for its admin port, and returns that in the syntax of --admin.
-Result<std::string> ask_for_admin_port(const zk::TlsOptions& options, std::string_view server) {
+// The client port of this machine, for a command that names no server.
+std::optional<client::Destination> standard_client_port(const ClusterTarget& target) {
+  const auto tls = client::TlsConnector::open(target.client_options().tls);
+  const auto destinations = tls ? client::resolve_servers(target.hosts(), *tls) : std::unexpected(tls.error());
+  return destinations && !destinations->empty() ? std::optional(destinations->front()) : std::nullopt;
+}
+
+// Asks the server at this client port for its admin port, and returns that in the syntax of --admin. Sets `asked` to
+// the address that has answered.
+Result<std::string> ask_for_admin_port(const zk::TlsOptions& options, std::string_view server,
+                                       std::optional<client::Destination>& asked) {
   const auto tls = client::TlsConnector::open(options);
   const auto destinations = tls ? client::resolve_servers(server, *tls) : std::unexpected(tls.error());
   if (!destinations) {
@@ -41,6 +54,7 @@ Result<std::string> ask_for_admin_port(const zk::TlsOptions& options, std::strin
           : conf.contains("serverId=") ? "its admin port is not open"
                                        : "it does not name its admin port, because conf is not enabled; use --admin";
     if (const auto port = parse_number<std::uint16_t>(value_after(conf, "admin.serverPort="))) {
+      asked = destination;
       return (conf.contains("\nadmin.forceHttps=true") ? "https://" : "") + host_and_port(destination.host, *port);
     }
   }
@@ -95,11 +109,17 @@ std::vector<std::string> named_servers(const ClusterTarget& target) {
 
 Result<AdminPort> AdminPort::find(const ClusterTarget& target, std::string_view server) {
   const zk::Options& options = target.client_options();
+  std::optional<client::Destination> client_port;
+  if (target.source() == ClusterTarget::Source::standard_port) {
+    client_port = standard_client_port(target);
+  }
   const Result<std::string> url =
-      names_admin_ports(target) ? std::string(server) : ask_for_admin_port(options.tls, server);
+      names_admin_ports(target) ? std::string(server) : ask_for_admin_port(options.tls, server, client_port);
   Result<AdminPort> port = url ? without_login(target, *url) : std::unexpected(url.error());
   if (port) {
     port->may_lack_https_ = port->port_.tls && !names_admin_ports(target) && !url->starts_with("https://");
+    port->client_port_ = std::move(client_port);
+    port->is_guessed_ = target.is_admin_guessed();
     port->digests_ = options.credentials;
     port->sasl_ = options.sasl;
     port->has_certificate_ = !options.tls.key_store.empty();
@@ -175,8 +195,83 @@ Result<std::string> AdminPort::call_api(std::string_view route, const std::optio
   return answer;
 }
 
+Result<void> AdminPort::check_owner() {
+  if (is_checked_ || (!client_port_ && !is_guessed_)) {
+    return {};
+  }
+  // A sealer outlives restarts of the server. If the client port is silent meanwhile, its last answer counts.
+  if (std::string named = client_port_ ? status::parse_cluster_id(ask_word(*client_port_, "clid")) : "";
+      !named.empty()) {
+    cluster_id_ = std::move(named);
+  }
+  if (cluster_id_.empty() && !is_guessed_) {
+    return failure(ErrorCode::refused,
+                   "it does not name its cluster, so its admin port cannot be checked; use --admin");
+  }
+  port_.address.reset();
+  Download probe = port_;
+  probe.target = "/livez";
+  probe.takes_any_status = true;
+  Answerer answerer;
+  std::string ignored;
+  unsigned status = 0;
+  if (auto sent = send(std::move(probe), collect_answer(ignored, owner_answer_bytes_max), status, &answerer);
+      !sent && status == 0) {
+    return sent;
+  }
+  const Result<std::string> found =
+      answerer.cluster_id.empty() ? ask_older_release(answerer.address) : Result<std::string>(answerer.cluster_id);
+  if (!found) {
+    return std::unexpected(found.error());
+  }
+  // The doctor must reach a server that is still starting, and so has no id to compare.
+  const bool is_unknown = found->empty() || cluster_id_.empty() || (is_guessed_ && *found == server::no_cluster_id);
+  if (!is_unknown && *found != cluster_id_) {
+    const std::string other = status::parse_cluster_id("Cluster id: " + *found);
+    return failure(
+        ErrorCode::refused,
+        fmt::format("its cluster is {}, but {} belongs to {}, so no login was sent; name the right admin port "
+                    "with --admin",
+                    cluster_id_, name_, other.empty() ? "a server that is not running" : "cluster " + other));
+  }
+  port_.address = answerer.address;
+  is_checked_ = true;
+  return {};
+}
+
+Result<std::string> AdminPort::ask_older_release(const net::Address& address) {
+  std::string answer;
+  const auto get = [&](const char* target) {
+    Download request = port_;
+    request.target = target;
+    request.address = address;
+    unsigned status = 0;
+    return send(std::move(request), collect_answer(answer, owner_answer_bytes_max), status);
+  };
+  constexpr std::string_view start = R"({"cluster":")";
+  if (get("/api/v1/changes?path=/") && answer.starts_with(start)) {
+    const std::string id = answer.substr(start.size(), answer.find('"', start.size()) - start.size());
+    if (!id.empty()) {
+      return id;
+    }
+  }
+  const std::string srvr = client_port_ ? ask_word(*client_port_, "srvr") : "";
+  const Result<void> got = get("/commands/environment");
+  if (got && answer.contains("-quorate-") && answer.contains(value_after(srvr, "Zookeeper version: "))) {
+    return std::string();
+  }
+  return failure(
+      ErrorCode::refused,
+      fmt::format("{} does not answer as the admin port of this Quorate server{}, so no login was sent; name "
+                  "the right admin port with --admin",
+                  name_, got ? "" : " (" + got.error().message + ")"));
+}
+
 Result<void> AdminPort::with_each_login(const Attempt& attempt, bool may_be_anonymous) {
   refusals_.clear();
+  if (auto checked = check_owner(); !checked) {
+    return checked;
+  }
   Result<void> outcome = failure(ErrorCode::refused, "no login was accepted");
   unsigned status = 0;
   // A digest login that was valid but lacked permission (403). Its error is more useful than another login's 401.
@@ -244,8 +339,9 @@ Result<std::string> AdminPort::sasl_ticket(unsigned& status) {
 
 // Sends the request. HTTPS may fail, because the admin port is plain HTTP by default even if the client port has TLS.
 // The request is then retried over plain HTTP, but only on a loopback address, because the user asked for TLS.
-Result<void> AdminPort::send(Download request, const BodyReceiver& take, unsigned& status) {
-  Result<void> done = download(request, take, status);
+Result<void> AdminPort::send(Download request, const BodyReceiver& take, unsigned& status, Answerer* answerer) {
+  Result<void> done = download(request, take, status, answerer);
+  is_checked_ = is_checked_ && status != 0;  // Whoever listens there next may be somebody else.
   if (done || status != 0 || !may_lack_https_) {
     return done;
   }
@@ -255,7 +351,7 @@ Result<void> AdminPort::send(Download request, const BodyReceiver& take, unsigne
   }
   may_lack_https_ = false;
   request.tls = port_.tls = nullptr;
-  return download(request, take, status);
+  return download(request, take, status, answerer);
 }
 
 void AdminPort::note_refusal(std::string_view login, std::string_view why) {

@@ -11,6 +11,7 @@
 #include "programs/cli/admin_client/download.hpp"
 #include "programs/cli/connect/cluster_target.hpp"
 #include "support/base/result.hpp"
+#include "zookeeper/client/load/channel.hpp"
 
 namespace quorate::cli::backup {
 
@@ -23,6 +24,10 @@ Result<ClusterTarget> find_admin_target(const ConnectionOptions& connection);
 
 // A client for the admin port of one server. The user may give several logins, but an HTTP request can carry only one.
 // The logins are therefore tried in turn until one is accepted: digest, SASL, and the certificate.
+//
+// A server names only the number of its admin port. At the address that the user gave, that number may belong to
+// another program or cluster. So unless the user has named the admin port itself, no login is sent before the port has
+// shown whose it is (S-701).
 class AdminPort {
  public:
   // `server` is one of named_servers(). If that is a client port, the server is asked for its admin port. Errors:
@@ -32,6 +37,8 @@ class AdminPort {
   // The port's address, in the syntax of --admin.
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::string& host() const { return port_.server.host; }
+  // The cluster that the client port has named, once a request was made. Empty if there is no client port to ask.
+  [[nodiscard]] const std::string& cluster_id() const { return cluster_id_; }
 
   // Runs an admin command that needs a login. Errors: those of download(), plus why each login was refused.
   Result<void> run_command(std::string_view command, const BodyReceiver& take,
@@ -51,16 +58,25 @@ class AdminPort {
   // A function that sends the request with the given Authorization header, and stores the HTTP status in `status`.
   using Attempt = std::function<Result<void>(const std::string& authorization, unsigned& status)>;
 
+  // Makes sure that the port belongs to the wanted cluster, and keeps later requests to the address that has answered.
+  Result<void> check_owner();
+  // The probes of 0.7.0 name no cluster. Returns the id from the change feed, or an empty string if that is closed to
+  // strangers. Fails if the port is not that of a Quorate server with the client port's version.
+  Result<std::string> ask_older_release(const net::Address& address);
   // Calls `attempt` with each login until the status is neither 401 nor 403. Returns the outcome of the last call.
   Result<void> with_each_login(const Attempt& attempt, bool may_be_anonymous);
   Result<std::string> sasl_ticket(unsigned& status);
-  Result<void> send(Download request, const BodyReceiver& take, unsigned& status);
+  Result<void> send(Download request, const BodyReceiver& take, unsigned& status, Answerer* answerer = nullptr);
   void note_refusal(std::string_view login, std::string_view why);
 
   std::string name_;
   Download port_;  // The template for requests. Its `target` is the path part of name().
   // Whether HTTPS is only a guess, because the user asked for TLS but the server does not report admin.forceHttps.
   bool may_lack_https_ = false;
+  std::optional<client::Destination> client_port_;  // It names the wanted cluster.
+  std::string cluster_id_;
+  bool is_guessed_ = false;  // No server has named the port, so the wanted cluster may be unknown.
+  bool is_checked_ = false;  // Whether check_owner() has passed since the last connection that failed.
   std::vector<zk::Credential> digests_;
   zk::SaslOptions sasl_;
   bool has_certificate_ = false;

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "programs/server/admin_port/http/cluster_id_header.hpp"
 #include "support/base/text.hpp"
 #include "support/net/blocking_stream.hpp"
 #include "support/net/tls/session.hpp"
@@ -56,7 +57,7 @@ std::unexpected<Error> refusal(unsigned status, std::string body) {
 }
 
 Result<void> read_response(net::BlockingStream& stream, const Download& request, const BodyReceiver& take,
-                           unsigned& status) {
+                           unsigned& status, Answerer* answerer) {
   const bool takes_any_status = request.takes_any_status;
   beast::http::response_parser<beast::http::buffer_body> parser;
   parser.body_limit(UINT64_MAX);
@@ -82,6 +83,10 @@ Result<void> read_response(net::BlockingStream& stream, const Download& request,
       return failure(ErrorCode::refused, "the answer is not HTTP; is this the admin port?");
     }
     status = parser.is_header_done() ? parser.get().result_int() : 0;
+    if (answerer != nullptr && parser.is_header_done()) {
+      const auto cluster_id = parser.get()[server::cluster_id_header];
+      answerer->cluster_id.assign(cluster_id.data(), cluster_id.size());
+    }
     const std::string_view piece(body.data(), body.size() - parser.get().body().size);
     if (parser.get().result_int() != 200 && !takes_any_status) {
       excuse += piece;
@@ -95,9 +100,11 @@ Result<void> read_response(net::BlockingStream& stream, const Download& request,
 
 }  // namespace
 
-Result<void> download(const Download& request, const BodyReceiver& take, unsigned& status) {
+Result<void> download(const Download& request, const BodyReceiver& take, unsigned& status, Answerer* answerer) {
   status = 0;
-  const Result<std::vector<net::Address>> addresses = net::resolve(request.server.host, request.server.port);
+  const Result<std::vector<net::Address>> addresses =
+      request.address ? Result<std::vector<net::Address>>(std::vector<net::Address>{*request.address})
+                      : net::resolve(request.server.host, request.server.port);
   if (!addresses) {
     return std::unexpected(addresses.error());
   }
@@ -119,8 +126,11 @@ Result<void> download(const Download& request, const BodyReceiver& take, unsigne
     }
     net::BlockingStream stream(std::move(*opened));
     if (outcome = stream.connect(client::establish_stream, {.idle_ms = request.connect_ms}); outcome) {
+      if (answerer != nullptr) {
+        answerer->address = address;
+      }
       outcome = stream.send(message, {.idle_ms = download_send_ms});
-      return outcome ? read_response(stream, request, take, status) : outcome;
+      return outcome ? read_response(stream, request, take, status, answerer) : outcome;
     }
   }
   return outcome;

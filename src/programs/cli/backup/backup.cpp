@@ -52,6 +52,12 @@ Result<std::string> fetch_backup(AdminPort& port, const char* command, storage::
   if (!backup) {
     return std::unexpected(backup.error());
   }
+  if (!port.cluster_id().empty() && backup->cluster_id != port.cluster_id()) {
+    return failure(ErrorCode::refused,
+                   fmt::format("its cluster is {}, but {} has sent a backup of cluster {}; name the right admin port "
+                               "with --admin",
+                               port.cluster_id(), port.name(), backup->cluster_id));
+  }
   return fmt::format("{} znodes as of zxid 0x{:x}, {} bytes, from {} of cluster {}", backup->znodes, raw(backup->zxid),
                      *bytes, port.name(), backup->cluster_id);
 }

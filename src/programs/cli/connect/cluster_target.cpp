@@ -66,6 +66,7 @@ zk::Result<ClusterTarget> ClusterTarget::find(const ConnectionOptions& given, Ro
 
 zk::Result<std::string> ClusterTarget::choose_servers(const ConnectionOptions& given, Role role) {
   admin_ports_ = given.admin;
+  is_admin_guessed_ = given.is_admin_guessed;
   options_.servers = given.servers.empty() && !given.up_directory ? environment_value("QUORATE_SERVER") : given.servers;
   if (!admin_ports_.empty() || !options_.servers.empty()) {
     return "";

@@ -13,7 +13,8 @@ namespace quorate::cli {
 // The values of the connection flags, which flags.hpp declares for every command that connects to a cluster.
 struct ConnectionOptions {
   std::string servers{};
-  std::string admin{};  // Admin ports in place of `servers`, for the commands that use them.
+  std::string admin{};            // Admin ports in place of `servers`, for the commands that use them.
+  bool is_admin_guessed = false;  // The command has chosen `admin` itself, so any program may have that port.
   std::optional<std::string> up_directory{};
   std::vector<std::string> auth{};  // Each "user:password" or "digest:user:password".
   std::int32_t session_timeout_ms = 10'000;
@@ -48,6 +49,8 @@ class ClusterTarget {
   [[nodiscard]] Source source() const { return source_; }
   // The value of --admin. If it is not empty, hosts() has no meaning.
   [[nodiscard]] const std::string& admin_ports() const { return admin_ports_; }
+  // Whether neither the user nor a server names the admin port, so that any program may have it.
+  [[nodiscard]] bool is_admin_guessed() const { return is_admin_guessed_ || source_ == Source::standard_port; }
 
   // Set only for Source::up: the cluster's data directory.
   [[nodiscard]] const std::string& up_directory() const { return up_directory_; }
@@ -69,6 +72,7 @@ class ClusterTarget {
   std::string admin_ports_;
   std::string up_directory_;
   bool has_up_login_ = false;
+  bool is_admin_guessed_ = false;
 };
 
 // Finds the cluster and opens a session as a client. Errors: those of ClusterTarget::find() and connect().

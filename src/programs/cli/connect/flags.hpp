@@ -36,7 +36,7 @@ inline void add_cluster_flags(CLI::App& command, ConnectionOptions& options) {
       ->group(connection_flag_group);
   command
       .add_option("--auth", options.auth,
-                  "Digest credentials; may be repeated. Prefer QUORATE_AUTH, because other users can see command lines")
+                  "Digest credentials; may be repeated. Default: QUORATE_AUTH, which no other user can see")
       ->type_name("USER:PASSWORD")
       ->allow_extra_args(false)
       ->group(connection_flag_group);

@@ -163,6 +163,7 @@ Result<void> ask_servers(const ReportOptions& options, const server::Config* loc
   found.reports = host::listed_reports(local->cluster.servers, local->node);
   ConnectionOptions connection = options.connection;
   const bool is_named = !connection.admin.empty() || !connection.servers.empty() || connection.up_directory;
+  connection.is_admin_guessed = !is_named;
   for (const std::string& port :
        is_named ? std::vector{connection.admin} : admin_ports_of(*local, options.connection, is_running)) {
     connection.admin = port;

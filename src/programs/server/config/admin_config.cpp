@@ -80,9 +80,8 @@ class AdminConfigReader {
 
   void use_tls(const std::string& needed_by) {
     if (!config_.tls) {
-      TlsConfig tls = read_tls_config("ssl.quorum.", needed_by, values_, findings_);
-      tls.client_auth =
-          values_.is_true("admin.needClientAuth") ? net::tls::ClientAuth::need : net::tls::ClientAuth::none;
+      TlsConfig tls =
+          read_tls_config("ssl.quorum.", needed_by, values_, findings_, TlsRole::accepting, "admin.needClientAuth");
       if (tls.client_auth == net::tls::ClientAuth::none && values_.is_true("admin.wantClientAuth")) {
         std::vector<Finding> of_client_port;
         const TlsConfig client_port = read_tls_config("ssl.", needed_by, values_, of_client_port);

@@ -70,7 +70,12 @@ class Reader {
   ConfigReading read() {
     read_file();
     for (const FlagValue& flag : input_.flags) {
-      take(flag.key, flag.value, flag.flag, flag.flag.starts_with("--set") ? GivenBy::assignment : GivenBy::own_flag);
+      std::string value = flag.value;
+      if (!hide_secret(flag.key, value).empty()) {
+        report_joined_secret(flag.key.substr(flag.key.starts_with(property_prefix) ? property_prefix.size() : 0),
+                             flag.flag);
+      }
+      take(flag.key, value, flag.flag, flag.flag.starts_with("--set") ? GivenBy::assignment : GivenBy::own_flag);
     }
     read_dynamic_file();
     cap_findings(0);
@@ -119,10 +124,25 @@ class Reader {
       const std::string origin = input_.file_name + ":" + std::to_string(property.line);
       take(property.key, property.value, origin,
            overridden.contains(property.line) ? GivenBy::overridden_line : GivenBy::line);
-      protections_.note_value(property.key, {.text = property.value, .origin = origin});
+      const bool is_cut = !property.uncut_value.empty();
+      if (is_cut && !overridden.contains(property.line)) {
+        report_joined_secret(property.key, origin);
+      }
+      protections_.note_value(property.key, {.text = is_cut ? property.uncut_value : property.value, .origin = origin});
       if (property.key == "security.auth_to_local") {
         auth_lines_.needless_escapes = {.text = property.needless_escapes, .origin = origin};
       }
+    }
+  }
+
+  // Without its end, the value would name another file, such as an empty data directory, or protect fewer subtrees.
+  void report_joined_secret(const std::string& key, const std::string& origin) {
+    if (const Setting* setting = find_setting(key); setting != nullptr && setting->effect == Effect::active) {
+      const bool needs_whole_value = setting->unit == "path" || setting->protection == Protection::subtrees;
+      reading_.add(needs_whole_value ? Severity::error : Severity::warning, origin,
+                   key +
+                       ": the value contains a setting with a password, which has no effect there; put that on a "
+                       "line of its own");
     }
   }
 

@@ -668,5 +668,37 @@ TEST(config, utf16_is_read_only_with_its_byte_order_mark) {
   EXPECT_TRUE(parse_properties("k\0=\0v\0"sv).error().message.contains("NUL bytes"));
 }
 
+TEST(Config, a_secret_that_is_joined_to_another_value_is_never_shown) {  // S-704
+  const auto shown_by = [](const ConfigReading& reading) {
+    std::string shown = reading.config.data_directory;
+    for (const Finding& finding : reading.findings) {
+      shown += describe(finding);
+    }
+    for (const Effective& each : reading.effective) {
+      shown += each.value;
+    }
+    return shown;
+  };
+  for (const Setting& secret : settings()) {
+    if (secret.kind != Kind::secret) {
+      continue;
+    }
+    for (const char* separator : {"=", " = ", ": ", " "}) {
+      const std::string value = "1" + std::string(secret.name) + separator + "hunter2";
+      for (const char* key : {"dataDir", "tickTime", "4lw.commands.whitelist", "readLevel", "server.1", "leaseReads"}) {
+        EXPECT_FALSE(shown_by(read_more(std::string(key) + "=" + value)).contains("hunter2")) << key << value;
+        EXPECT_FALSE(shown_by(read_more("", {{key, value, "--set"}})).contains("hunter2")) << key << value;
+      }
+    }
+  }
+  EXPECT_FALSE(read_more("dataLogDir=/logssl.keyStore.password=x").is_usable());
+  EXPECT_TRUE(read_more("4lw.commands.whitelist=ruok,mntrssl.keyStore.password=x").is_usable());
+  for (const char* line : {"ssl.keyStore.password=my password=x", "server.1=password:2888:3888", "dataDir=/password/a",
+                           "ssl.keyStore.passwordPath=/run/keyStore.password"}) {
+    const Property property = parse_properties(line).value().front();
+    EXPECT_EQ(property.key + "=" + property.value, line);
+  }
+}
+
 }  // namespace
 }  // namespace quorate::server

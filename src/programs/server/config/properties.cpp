@@ -1,6 +1,7 @@
 #include "programs/server/config/properties.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <utility>
@@ -116,6 +117,34 @@ Result<Property> parse_logical_line(std::string_view text, int line) {
 
 }  // namespace
 
+std::size_t find_secret(std::string_view text) {
+  // A key may also end in a colon or a blank. A bare "password" needs the equals sign, because it may be a host's name.
+  constexpr auto endings = std::to_array<std::pair<std::string_view, std::string_view>>(
+      {{"password", "="}, {"store.password", "=: \t"}, {"superpassword", "=: \t"}, {"superdigest", "=: \t"}});
+  const std::string folded = lower(text);
+  std::size_t first = std::string_view::npos;
+  for (const auto& [ending, separators] : endings) {
+    for (std::size_t at = folded.find(ending); at < first; at = folded.find(ending, at + 1)) {
+      const std::size_t end = at + ending.size();
+      const std::size_t sign = folded.find_first_not_of(" \t", end);
+      if (sign != std::string::npos && separators.contains(folded[sign])) {
+        first = std::min(first, sign + 1);
+      } else if (sign != std::string::npos && sign > end && separators.contains(folded[end])) {
+        first = std::min(first, sign);
+      }
+    }
+  }
+  return first;
+}
+
+std::string hide_secret(std::string_view key, std::string& value) {
+  const std::size_t secret = find_secret(value);
+  if (secret >= value.size() || find_secret(std::string(key) + "=") != std::string_view::npos) {
+    return {};
+  }
+  return std::exchange(value, value.substr(0, secret) + "(hidden)");
+}
+
 Result<std::vector<Property>> parse_properties(std::string_view bytes) {
   const Result<std::string> text = decode_text(bytes);
   if (!text) {
@@ -145,6 +174,7 @@ Result<std::vector<Property>> parse_properties(std::string_view bytes) {
     if (!property) {
       return std::unexpected(property.error());
     }
+    property->uncut_value = hide_secret(property->key, property->value);
     properties.push_back(std::move(*property));
   }
   return properties;

@@ -146,8 +146,8 @@ std::string fault_of_value(const Setting& setting, const std::string& value) {
 
 constexpr std::string_view jvm_trust_store_key = "javax.net.ssl.trustStore";
 
-// Whether the setting is empty, and that is its most permissive value: listening on all interfaces, or trusting all of
-// the system's certificate authorities.
+// Whether the setting is empty, although that listens on all interfaces, or leaves certificates without an authority to
+// check them against.
 bool is_open_without_value(const Setting& setting, const GivenValues& values, const Config& config) {
   const bool is_trust_store =
       setting.name == "ssl.quorum.trustStore.location" ||
@@ -223,9 +223,9 @@ std::string ProtectionCheck::fault_of(const Line& line, const Line* last, const 
   }
   // An empty value often comes from an unset template variable.
   if (&line == last && line.source == Source::file && is_open_without_value(setting, values, config)) {
-    return fmt::format("{} is empty, which would {}; give it a value, or remove the line", setting.name,
-                       setting.protection == Protection::address ? "open the port on all interfaces"
-                                                                 : "trust all of the system's authorities");
+    return fmt::format(
+        "{} is empty, which would {}; give it a value, or remove the line", setting.name,
+        setting.protection == Protection::address ? "open the port on all interfaces" : "name no trusted authority");
   }
   if (&line == last && !setting.is_protection_switch()) {
     return fault_of_value(setting, line.value.text);

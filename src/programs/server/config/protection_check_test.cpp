@@ -274,7 +274,13 @@ TEST(Protections, errors_name_the_cause_and_the_fix) {
            {"audit.enable=yes", "audit.enable: \"yes\" is read as false, as ZooKeeper does"},
            {"admin.enableServer=no", "write false (or true)"},
            {"clientPortAddress=", "would open the port on all interfaces"},
-           {"secureClientPort=2281\nssl.keyStore.location=k\nssl.trustStore.location=", "the system's authorities"},
+           {"secureClientPort=2281\nssl.keyStore.location=k\nssl.trustStore.location=", "no trusted authority"},
+           {"secureClientPort=2281\nssl.keyStore.location=k", "set ssl.trustStore.location, or ssl.clientAuth=none"},
+           {"client.portUnification=true\nssl.keyStore.location=k", "set ssl.trustStore.location"},
+           {"admin.forceHttps=true\nadmin.needClientAuth=true\nssl.quorum.keyStore.location=k",
+            "set ssl.quorum.trustStore.location, or admin.needClientAuth=false"},
+           {"server.1=a:1:2\nserver.2=b:1:2\nsslQuorum=true\nssl.quorum.keyStore.location=k",
+            "set ssl.quorum.trustStore.location, or ssl.quorum.clientAuth=none"},
            {"secureClientPort=2281\nssl.keyStore.location=k\njavax.net.ssl.trustStore=t",
             "did you mean ssl.trustStore.location?"},
            {"zookeeper.audit.enable=true", "write audit.enable or remove the line"},
@@ -343,8 +349,20 @@ TEST(Protections, a_line_that_keeps_nothing_out_of_the_history_prevents_startup)
   }
 }
 
+TEST(Protections, a_port_without_a_trust_store_asks_for_no_certificate) {  // S-705
+  for (const char* value : {"none", "want"}) {
+    const ConfigReading reading = read_protected(
+        fmt::format("secureClientPort=2281\nssl.keyStore.location=k\nssl.clientAuth={}\nadmin.forceHttps=true\n"
+                    "admin.wantClientAuth=true\nssl.quorum.keyStore.location=k",
+                    value));
+    ASSERT_TRUE(reading.is_usable() && reading.config.client_tls && reading.config.admin.tls) << findings_of(reading);
+    EXPECT_EQ(reading.config.client_tls->tls.client_auth, net::tls::ClientAuth::none);
+    EXPECT_EQ(reading.config.admin.tls->client_auth, net::tls::ClientAuth::none);
+  }
+}
+
 TEST(Protections, the_own_server_line_opens_its_secure_port) {
-  const std::string store = "ssl.keyStore.location=k\n";
+  const std::string store = "ssl.keyStore.location=k\nssl.trustStore.location=t\n";
   for (const char* lines :
        {"server.1=a:1:2;2181;2281", "dynamicConfigFile=dynamic", "server.1=a:1:2;2181;2281\nsecureClientPort=2281",
         "server.1=a:1:2;2181;2281\nserver.2=b:1:2;2182;2282"}) {

@@ -16,7 +16,7 @@ class TlsGroupReader {
   TlsGroupReader(const std::string& prefix, const GivenValues& values, std::vector<Finding>& findings)
       : prefix_(prefix), values_(values), findings_(findings) {}
 
-  TlsConfig read(const std::string& needed_by, TlsRole role) {
+  TlsConfig read(const std::string& needed_by, TlsRole role, std::string_view demanded_by) {
     TlsConfig config;
     config.prefix = prefix_;
     if (role == TlsRole::connecting && !text("client.keyStore.location").empty()) {
@@ -27,6 +27,9 @@ class TlsGroupReader {
     config.key_store = store(config.key_store_name);
     config.trust_store = store(config.trust_store_name);
     config.client_auth = client_auth();
+    if (!demanded_by.empty()) {
+      config.client_auth = values_.is_true(demanded_by) ? net::tls::ClientAuth::need : net::tls::ClientAuth::none;
+    }
     config.protocols = protocols();
     config.cipher_suites = supported("ciphersuites", net::tls::is_supported_cipher_suite);
     config.checks_revocation = is_asked_for("crl");
@@ -39,8 +42,9 @@ class TlsGroupReader {
     if (config.key_store.path.empty()) {
       findings_.push_back({Finding::Severity::error, values_.origin_of(needed_by),
                            needed_by + " needs a key and a certificate; set " + prefix_ + "keyStore.location"});
-    } else if (config.trust_store.path.empty() &&
-               (role == TlsRole::connecting || config.client_auth != net::tls::ClientAuth::none)) {
+    } else if (config.trust_store.path.empty() && role == TlsRole::accepting) {
+      trust_nobody(needed_by, demanded_by, config);
+    } else if (config.trust_store.path.empty()) {
       findings_.push_back({Finding::Severity::warning, values_.origin_of(needed_by),
                            prefix_ + "trustStore.location is not set, so certificates of all of the system's "
                                      "authorities are accepted"});
@@ -62,6 +66,22 @@ class TlsGroupReader {
 
   void report(Finding::Severity severity, const std::string& key, const std::string& problem) {
     findings_.push_back({severity, values_.origin_of(prefix_ + key), prefix_ + key + ": " + problem});
+  }
+
+  // Anybody can get a certificate from one of the system's authorities, so those never vouch for a client (S-705).
+  void trust_nobody(const std::string& needed_by, std::string_view demanded_by, TlsConfig& config) {
+    const std::string location = prefix_ + "trustStore.location";
+    if (config.client_auth == net::tls::ClientAuth::need) {
+      const std::string way_out =
+          demanded_by.empty() ? prefix_ + "clientAuth=none" : std::string(demanded_by) + "=false";
+      findings_.push_back({Finding::Severity::error, values_.origin_of(needed_by),
+                           needed_by + " requires client certificates, but no authority is trusted; set " + location +
+                               ", or " + way_out + " to ask for no certificate"});
+    } else if (config.client_auth == net::tls::ClientAuth::want) {
+      config.client_auth = net::tls::ClientAuth::none;
+      report(Finding::Severity::warning, "clientAuth",
+             "no client is asked for a certificate, because " + location + " is not set");
+    }
   }
 
   // The type is only checked: the format is recognised by the content, as Java does for JKS and PKCS12.
@@ -124,8 +144,8 @@ class TlsGroupReader {
 }  // namespace
 
 TlsConfig read_tls_config(const std::string& prefix, const std::string& needed_by, const GivenValues& values,
-                          std::vector<Finding>& findings, TlsRole role) {
-  return TlsGroupReader(prefix, values, findings).read(needed_by, role);
+                          std::vector<Finding>& findings, TlsRole role, std::string_view demanded_by) {
+  return TlsGroupReader(prefix, values, findings).read(needed_by, role, demanded_by);
 }
 
 Result<net::tls::ContextPtr> load_tls_context(const TlsConfig& config) {

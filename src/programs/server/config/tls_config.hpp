@@ -26,7 +26,7 @@ struct TlsConfig {
   std::string key_store_name = "keyStore";
   std::string trust_store_name = "trustStore";
   auth::StoreFile key_store;
-  auth::StoreFile trust_store;  // Without one, the system's authorities are trusted.
+  auth::StoreFile trust_store;  // Only a connecting side may lack it, and then trusts the system's authorities.
   net::tls::ClientAuth client_auth = net::tls::ClientAuth::need;
   std::vector<std::string> protocols;
   std::vector<std::string> cipher_suites;
@@ -39,9 +39,11 @@ struct TlsConfig {
 };
 
 // Reads the TLS keys with this prefix. `needed_by` names the setting that turned TLS on, such as "sslQuorum". Keys that
-// cannot be honoured are added to `findings` as errors. Opens no file.
+// cannot be honoured are added to `findings` as errors. Opens no file. If `demanded_by` is given, that boolean setting
+// says whether clients need a certificate, in place of clientAuth.
 TlsConfig read_tls_config(const std::string& prefix, const std::string& needed_by, const GivenValues& values,
-                          std::vector<Finding>& findings, TlsRole role = TlsRole::accepting);
+                          std::vector<Finding>& findings, TlsRole role = TlsRole::accepting,
+                          std::string_view demanded_by = {});
 
 // Reads the stores and makes a context of them. Errors name the setting and the file.
 Result<net::tls::ContextPtr> load_tls_context(const TlsConfig& config);

@@ -16,6 +16,7 @@
 #include "programs/server/process/version.hpp"
 #include "support/net/clock.hpp"
 #include "support/web/site.hpp"
+#include "zookeeper/http_api/routes/route_table.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 
 namespace quorate::server {
@@ -111,7 +112,10 @@ void AdminRouter::add_to_all_ports(const std::string& path, const net::http::Han
 }
 
 void AdminRouter::route(bool is_admin_port, const Request& request, const Responder& responder) const {
-  if (const std::optional<HttpRefusal> refusal = login_rules_.refusal_of_connection(request)) {
+  // The host comes before any password, so that no answer tells a foreign page whether its guess was right (S-702).
+  if (const std::optional<HttpRefusal> refusal = is_admin_port && is_host_refused(request)
+                                                     ? std::optional<HttpRefusal>(unknown_host)
+                                                     : login_rules_.refusal_of_connection(request)) {
     JsonWriter json;
     json.field("error", refusal->code).field("message", refusal->message);
     Response response = net::http::json_response(refusal->status, json.finish());
@@ -126,13 +130,23 @@ bool AdminRouter::has_known_host(const Request& request) const {
   return web::has_known_host(request, host_names_);
 }
 
-// After DNS rebinding, a page can imitate a program's headers, but it knows no password. So a login relaxes the check.
-bool AdminRouter::is_host_refused(const Request& request, bool has_login) const {
-  return (has_login ? web::is_from_browser(request) : web::may_be_from_browser(request)) && !has_known_host(request);
+// Every route that takes a login is a POST, belongs to the API, or is not open to anyone.
+bool AdminRouter::is_host_refused(const Request& request) const {
+  if (!web::looks_like_page(request) || has_known_host(request)) {
+    return false;
+  }
+  const auto found = routes_.find(request.path);
+  return request.method == "POST" || request.path.starts_with(http_api::api_prefix) ||
+         (found != routes_.end() && found->second != Access::anyone);
+}
+
+// A proxy may have changed the header by which a page is told from Deno. Such a page still reads nothing as a stranger.
+bool AdminRouter::host_needs_login(const Request& request) const {
+  return web::may_be_from_browser(request) && !has_known_host(request);
 }
 
 Authenticator::Receiver AdminRouter::with_host_check(const Request& request, Authenticator::Receiver then) const {
-  if (!is_host_refused(request, /*has_login=*/false)) {
+  if (!host_needs_login(request)) {
     return then;
   }
   return [checked = std::move(then)](const Authenticator::Outcome& caller) {
@@ -175,14 +189,10 @@ void AdminRouter::run_for_super_user(const AdminCommand& command, const Request&
 }
 
 void AdminRouter::run_for_clients(const AdminCommand& command, const Request& request, const Responder& responder) {
-  if (is_host_refused(request, /*has_login=*/true)) {
-    refuse(command.names.front(), request, responder, unknown_host.status, unknown_host.message);
-    return;
-  }
   // These commands list the paths of all clients.
   const bool needs_operator = command.access == Access::znodes && loop_.access().has_guards();
   if (!needs_operator && !login_rules_.refusal(command.access, anonymous_caller(request)) &&
-      !is_host_refused(request, /*has_login=*/false)) {
+      !host_needs_login(request)) {
     command.handler(request, responder);
     return;
   }

@@ -38,7 +38,7 @@ struct AdminCommand {
 inline const HttpRefusal unknown_host{
     403, "UnknownHost",
     "This server does not answer a browser under this host name. Use an IP address, or add the name to "
-    "admin.consoleHosts. A program that sends Accept-Language can log in instead."};
+    "admin.consoleHosts. A program can leave out the header Accept-Language instead."};
 
 // The answer of a command: the keys in `data`, then "command" and "error", which is null if `error` is empty.
 [[nodiscard]] net::http::Response command_response(std::string_view command, JsonWriter& data,
@@ -87,8 +87,8 @@ class AdminRouter {
   [[nodiscard]] std::int64_t& backup_failure_seconds() { return backup_failure_seconds_; }
   // Whether the Host header names this server. This check defeats DNS rebinding.
   [[nodiscard]] bool has_known_host(const net::http::Request& request) const;
-  // Whether that check refuses the request. It does not apply to programs, which may reach a server under any name.
-  [[nodiscard]] bool is_host_refused(const net::http::Request& request, bool has_login) const;
+  // Whether the host is unknown and a page could have sent the request, so that it shows nothing without a login.
+  [[nodiscard]] bool host_needs_login(const net::http::Request& request) const;
   // Wraps `then` so that it gets a refusal in place of an anonymous caller, if the request's host needs a login.
   [[nodiscard]] Authenticator::Receiver with_host_check(const net::http::Request& request,
                                                         Authenticator::Receiver then) const;
@@ -96,6 +96,8 @@ class AdminRouter {
   void route(bool is_admin_port, const net::http::Request& request, const net::http::Responder& responder) const;
 
  private:
+  // Whether a page under a foreign host name asks for a route that checks logins. Programs may use any name.
+  [[nodiscard]] bool is_host_refused(const net::http::Request& request) const;
   void run_for_super_user(const AdminCommand& command, const net::http::Request& request,
                           const net::http::Responder& responder);
   void run_for_clients(const AdminCommand& command, const net::http::Request& request,

@@ -108,10 +108,7 @@ void dispatch_api_call(AdminRouter& router, const Request& request, const Respon
   const ApiRoute* const route = find_api_route(name, is_post);
   http_api::Service& service = router.api_host().service();
   const ApiCall call(route, request, responder);
-  // If the login turns out not to count, identify() refuses the host.
-  if (router.is_host_refused(request, /*has_login=*/request.header("authorization").has_value())) {
-    call.fail(unknown_host);
-  } else if (route == nullptr) {
+  if (route == nullptr) {
     call.fail(404, "NotFound", "There is no such API route. /api/v1/openapi.json describes all routes.");
   } else if (route->is_post ? !is_post : request.method != "GET" && request.method != "HEAD") {
     call.fail(405, "MethodNotAllowed", route->is_post ? "Use POST." : "Use GET.");

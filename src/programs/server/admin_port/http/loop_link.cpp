@@ -35,6 +35,11 @@ ClientPorts LoopLink::client_ports() const {
   return client_ports_;
 }
 
+std::optional<std::string> LoopLink::cluster_id() const {
+  const std::lock_guard lock(mutex_);
+  return cluster_id_;
+}
+
 formats::ServerReports LoopLink::reports() const {
   const std::lock_guard lock(mutex_);
   return reports_;
@@ -50,6 +55,7 @@ void LoopLink::enter(admin::Stage stage) {
   view_.reset();
   waiting_ = 0;
   client_ports_ = {};
+  cluster_id_.reset();
   vitals_ = {.stage = stage, .has_started = vitals_.has_started || stage == admin::Stage::waiting_for_peers};
 }
 
@@ -57,6 +63,7 @@ void LoopLink::attach(const LoopView& view) {
   {
     const std::lock_guard lock(mutex_);
     view_ = std::make_shared<LoopView>(view);
+    cluster_id_ = view.admin.cluster_id();
   }
   report(view);
 }

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "programs/server/admin_port/http/published_access.hpp"
@@ -76,6 +77,8 @@ class LoopLink {
   [[nodiscard]] admin::Vitals vitals(MonoTime now) const;
   // Returns the state as of the last report(), or an empty one while no loop runs.
   [[nodiscard]] ClientPorts client_ports() const;
+  // Returns the id as `clid` shows it, or nothing while no loop runs.
+  [[nodiscard]] std::optional<std::string> cluster_id() const;
 
   // Returns the latest reports of the listed servers.
   [[nodiscard]] formats::ServerReports reports() const;
@@ -98,6 +101,7 @@ class LoopLink {
   std::size_t waiting_ = 0;
   admin::Vitals vitals_;
   ClientPorts client_ports_;
+  std::optional<std::string> cluster_id_;
   formats::ServerReports reports_;
   MonoTime reported_{};
 };

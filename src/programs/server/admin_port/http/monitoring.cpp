@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "programs/server/admin_port/http/admin_router.hpp"
+#include "programs/server/admin_port/http/cluster_id_header.hpp"
 #include "programs/server/process/process_facts.hpp"
 #include "programs/server/process/worker.hpp"
 #include "support/net/clock.hpp"
@@ -108,8 +109,8 @@ void add_metrics_route(AdminRouter& router) {
     process.backup_seconds = *router.backup_seconds();
     process.backup_failure_seconds = router.backup_failure_seconds();
     // A scrape has no login, and a label with a path shows a znode.
-    const bool names_paths = !router.login_rules().refusal(Access::znodes, anonymous_caller(request)) &&
-                             !router.is_host_refused(request, /*has_login=*/false);
+    const bool names_paths =
+        !router.login_rules().refusal(Access::znodes, anonymous_caller(request)) && !router.host_needs_login(request);
     const auto answer = [exporter, process, responder, names_paths,
                          wanted = all_parameters(request, "name[]")](const admin::Snapshot& snapshot) {
       responder.send(
@@ -125,7 +126,10 @@ void add_probe_route(AdminRouter& router, const std::string& path, admin::Probe 
     admin::Verdict verdict =
         admin::run_probe(probe, router.loop().vitals(net::monotonic_now()), all_parameters(request, "exclude"),
                          request.parameter("verbose").has_value());
-    responder.send(net::http::text_response(verdict.has_passed ? 200 : 503, std::move(verdict.text)));
+    net::http::Response response = net::http::text_response(verdict.has_passed ? 200 : 503, std::move(verdict.text));
+    response.headers.push_back(
+        {.name = cluster_id_header, .value = router.loop().cluster_id().value_or(no_cluster_id)});
+    responder.send(std::move(response));
   });
 }
 

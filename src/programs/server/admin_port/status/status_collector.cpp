@@ -169,6 +169,10 @@ bool StatusCollector::answer_unpaused(std::uint32_t front, const replica::FourLe
   return true;
 }
 
+std::string StatusCollector::cluster_id() const {
+  return paxos::describe(sources_.cluster);
+}
+
 void StatusCollector::collect(const admin::Parts& parts, Receiver receiver) {
   visit(0,
         std::make_unique<Collection>(FrontReport(parts, net::monotonic_now(), net::wall_now()), std::move(receiver)));
@@ -263,7 +267,7 @@ void StatusCollector::gather_server(admin::ServerStatus& into) const {
   }
   into.last_zxid = tree.last_zxid();
   const raft::Core& core = sources_.replica.core();
-  into.cluster_id = paxos::describe(sources_.cluster);
+  into.cluster_id = cluster_id();
   into.term = core.term();
   into.log_last = core.log().last().index;
   into.log_durable = core.durable_index();

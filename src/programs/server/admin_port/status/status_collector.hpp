@@ -54,6 +54,8 @@ class StatusCollector {
   // When answer_words() must be called again, or nullopt if no word is waiting.
   [[nodiscard]] std::optional<MonoTime> deadline() const;
 
+  [[nodiscard]] std::string cluster_id() const;  // In hexadecimal.
+
   // collect() lets each client loop add its status between two iterations, and then calls `receiver` on the main loop.
   using Receiver = std::function<void(const std::shared_ptr<const admin::Snapshot>&)>;
   void collect(const admin::Parts& parts, Receiver receiver);

@@ -188,7 +188,7 @@ TEST(ZooKeeperSettings, lines_that_change_nothing_on_zookeeper_start) {
 }
 
 TEST(ZooKeeperSettings, a_line_whose_protection_would_be_missing_is_refused) {
-  const std::string tls = "secureClientPort=2281\nssl.keyStore.location=k\n";
+  const std::string tls = "secureClientPort=2281\nssl.keyStore.location=k\nssl.trustStore.location=t\n";
   ASSERT_TRUE(read_zoo_cfg(tls).is_usable());
   for (const char* lines :
        {"ssl.ocsp=true", "ssl.context.supplier.class=a.B", "ssl.enabledProtocols=TLSv1.1", "ssl.keyStore.type=BCFKS",
