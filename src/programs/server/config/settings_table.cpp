@@ -147,6 +147,8 @@ constexpr std::array admin_rows = std::to_array<Setting>({
     {"admin.commandURL", "", Kind::text, "/commands", 0, 0, "", Effect::active, "The path of the admin commands."},
     {"admin.enableConsole", "", Kind::boolean, "true", 0, 0, "", Effect::active,
      "false: do not serve the web console and /api/v1/, which show znodes.", false, Protection::when_false},
+    {"admin.anonymousReads", "", Kind::boolean, "false", 0, 0, "", Effect::active,
+     "true: other machines may [read znodes on the admin port](security.md#login-rules-on-the-admin-port) without a login. Quorate only."},
     {"admin.consoleHosts", "", Kind::text, "", 0, 0, "list", Effect::active,
      "Host names for the console, besides IP addresses and the servers' own names."},
     {"admin.clusterName", "", Kind::text, "", 0, 0, "", Effect::active,
@@ -249,6 +251,8 @@ constexpr std::array history_rows = std::to_array<Setting>({
      "The most disk space that the history takes, in MiB, GiB or TiB. Quorate only."},
     {"history.exclude", "", Kind::text, "", 0, 0, "list", Effect::active,
      "Subtrees that are [not recorded](history.md#keep-secrets-out). Quorate only.", false, Protection::subtrees},
+    {"history.showRemovedTo", "", Kind::text, "local", 0, 0, "named, local or anyone", Effect::active,
+     "Who may read [values that were removed](history.md#removed-values) before they connected: named, local or anyone. Quorate only."},
 });
 
 constexpr std::array migration_rows = std::to_array<Setting>({
@@ -320,7 +324,7 @@ constexpr std::array tls_rows = std::to_array<Setting>({
     {"ssl.keyStore.type", "", Kind::text, "", 0, 0, "", Effect::active,
      "PEM, PKCS12 or JKS. The format is recognised by the content."},
     {"ssl.trustStore.location", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "The file with the trusted certificates. Without it, the system's authorities are trusted.", false, Protection::when_set},
+     "The file with the trusted certificates. clientAuth=need requires it.", false, Protection::when_set},
     {"ssl.trustStore.password", "", Kind::secret, "", 0, 0, "", Effect::active,
      "The password of the trust store."},
     {"ssl.trustStore.passwordPath", "", Kind::text, "", 0, 0, "path", Effect::active,
@@ -368,7 +372,7 @@ constexpr std::array tls_rows = std::to_array<Setting>({
     {"ssl.quorum.keyStore.type", "", Kind::text, "", 0, 0, "", Effect::active,
      "PEM, PKCS12 or JKS. The format is recognised by the content."},
     {"ssl.quorum.trustStore.location", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "The file with the trusted certificates. Without it, the system's authorities are trusted.", false, Protection::when_set},
+     "The file with the trusted certificates. clientAuth=need requires it.", false, Protection::when_set},
     {"ssl.quorum.trustStore.password", "", Kind::secret, "", 0, 0, "", Effect::active,
      "The password of the trust store."},
     {"ssl.quorum.trustStore.passwordPath", "", Kind::text, "", 0, 0, "path", Effect::active,

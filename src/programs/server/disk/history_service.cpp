@@ -10,7 +10,7 @@
 #include "replicated_log/paxos/cluster.hpp"
 #include "support/base/text.hpp"
 #include "support/net/clock.hpp"
-#include "zookeeper/history/disclosure.hpp"
+#include "zookeeper/history/disclosure/disclosure.hpp"
 #include "zookeeper/history/times.hpp"
 #include "zookeeper/journal/replay_file.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
@@ -142,6 +142,8 @@ void HistoryService::ask(replica::HistoryRequest asked, Receiver done) {
   } else {
     request->query.time_ms = replica_.tree().corrections().log_time_of(request->query.time_ms);
     request->cluster_secret = replica_.tree().hash_secret();
+    request->concealed_through = history::concealed_through(config_.shows_removed_to, asked.is_local, asked.arrival,
+                                                            asked.credentials(), replica_.tree());
     new_queries_.push_back({.request = std::move(*request),
                             .asked = std::move(asked),
                             .done = std::move(done),

@@ -30,6 +30,8 @@ class PeerDialer {
   void dial_due(PeerTable::Neighbour& neighbour);
   // Resolves the peer's name again, and redials without waiting for the backoff.
   void redial_now(NodeId peer);
+  // Finds out who answers at the peer's address, because a hello with its id could not be trusted (S-309).
+  void seek(PeerTable::Neighbour& neighbour);
   void on_lookups_finished();
 
   // Handles the end of the TCP connect. Returns true if the link is ready for its hello, and false if it is closed or
@@ -53,6 +55,8 @@ class PeerDialer {
   void start_lookup(Neighbour& neighbour);
   void use_addresses(Neighbour& neighbour, const Lookup::Addresses& addresses);
   void on_connect_failed(Neighbour& neighbour, formats::Lane lane, const net::Address& address, const Error& error);
+  // `is_put_off` says that the peer, rather than this server, has asked for another attempt.
+  void try_again(Link& link, bool is_put_off);
   void give_up(Link& link, std::string_view why);
   void close_refused(Link& link, std::string_view why);
 

@@ -24,17 +24,6 @@ namespace {
 
 constexpr std::size_t unpaused_words_max = 64;
 
-// Metrics are served without a login, so they name only paths that an anonymous client could list.
-void gather_high_counters(const Config& config, const tree::Tree& tree, admin::Metrics& metrics) {
-  const bool needs_login = !config.enforced_schemes.empty() ||
-                           (config.client_tls && config.client_tls->tls.client_auth == net::tls::ClientAuth::need);
-  metrics.high_counter_count = tree.high_counter_count();
-  metrics.high_counters = tree.high_counters();
-  for (tree::HighCounter& counter : metrics.high_counters) {
-    counter.is_visible = counter.is_visible && !needs_login;
-  }
-}
-
 void reset_front(replica::Front& front, admin::Effect effect) {
   if (effect == admin::Effect::reset_server_statistics) {
     front.reset_stats();
@@ -180,6 +169,10 @@ bool StatusCollector::answer_unpaused(std::uint32_t front, const replica::FourLe
   return true;
 }
 
+std::string StatusCollector::cluster_id() const {
+  return paxos::describe(sources_.cluster);
+}
+
 void StatusCollector::collect(const admin::Parts& parts, Receiver receiver) {
   visit(0,
         std::make_unique<Collection>(FrontReport(parts, net::monotonic_now(), net::wall_now()), std::move(receiver)));
@@ -274,7 +267,7 @@ void StatusCollector::gather_server(admin::ServerStatus& into) const {
   }
   into.last_zxid = tree.last_zxid();
   const raft::Core& core = sources_.replica.core();
-  into.cluster_id = paxos::describe(sources_.cluster);
+  into.cluster_id = cluster_id();
   into.term = core.term();
   into.log_last = core.log().last().index;
   into.log_durable = core.durable_index();
@@ -332,7 +325,9 @@ std::unique_ptr<admin::Metrics> StatusCollector::gather_metrics(const replica::F
   metrics->is_disk_slow = sources_.is_disk_slow && sources_.is_disk_slow();
   gather_tls(sources_.clients.tls(), *metrics);
   if (sources_.replica.is_complete()) {
-    gather_high_counters(config_, sources_.replica.tree(), *metrics);
+    metrics->high_counter_count = sources_.replica.tree().high_counter_count();
+    // Metrics are served without a login, so they name only paths that an anonymous client could list.
+    metrics->high_counters = sources_.replica.tree().high_counters();
   }
   return metrics;
 }
