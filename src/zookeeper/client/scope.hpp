@@ -115,7 +115,7 @@ class Scope {
   // The caller must pass the page to `cursor.accept()`.
   void children_page(const ChildCursor& cursor, zk::Callback<ReceivedPage> done);
   void server_facts(zk::Callback<ServerFacts> done);
-  // Passes a znode that would be less guarded if `from` were copied to `to`, or "". Fails with unimplemented on
+  // Passes a znode that would be less guarded if `from` were copied to `to`, or "". Fails with unimplemented on
   // ZooKeeper, and with no_auth or bad_arguments on 0.7.0.
   void first_exposed(std::string_view from, std::string_view to, zk::Callback<std::string> done);
   // The next four fail with unimplemented on ZooKeeper, and the writes among them may do so while there is a

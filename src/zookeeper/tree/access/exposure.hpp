@@ -1,6 +1,6 @@
 #pragma once
 
-// Decides whether a copy or a move would take znodes out from under their grants.
+// Decides whether a copy or a move would take znodes out from under their grants.
 
 #include <functional>
 #include <string>

@@ -6,7 +6,7 @@
 namespace quorate::tree {
 namespace {
 
-class Exposure : public ::testing::Test {
+class Exposure : public ::testing::Test {
  protected:
   using Kind = AccessRule::Kind;
 

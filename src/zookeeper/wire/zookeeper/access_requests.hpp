@@ -19,7 +19,7 @@ namespace quorate::wire {
 // Returns nothing unless `body` holds a whole change. The views point into it.
 [[nodiscard]] std::optional<tree::AccessChange> decode_access_change(ByteView body);
 
-// A getAccess with this scheme asks what a copy of its target to the path in its id would expose.
+// A getAccess with this scheme asks what a copy of its target to the path in its id would expose.
 inline constexpr std::string_view copy_query_scheme = "quorate.copy";
 
 // In the history, a rule is added by a create at this path and removed by a delete. The data is the body of that
