@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <fmt/format.h>
 #include <fstream>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>

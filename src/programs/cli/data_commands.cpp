@@ -26,7 +26,6 @@
 #include "programs/server/startup/import.hpp"
 #include "programs/server/startup/import_stage.hpp"
 #include "replicated_log/host/posix/true_random.hpp"
-#include "replicated_log/storage/damage/repair.hpp"
 #include "replicated_log/storage/damage/verify.hpp"
 #include "replicated_log/storage/posix_disk.hpp"
 #include "support/base/result.hpp"

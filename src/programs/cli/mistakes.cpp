@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <string_view>
 #include <vector>
 
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/manual/suggestions.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/excerpt.hpp"
 
 namespace quorate::cli {
@@ -72,10 +72,7 @@ std::string describe_unknown_subcommand(const CLI::App& app) {
       rest.front().starts_with('-')) {
     return "";
   }
-  std::string path;
-  for (const CLI::App* command : commands) {
-    path += (path.empty() ? "" : " ") + command->get_name();
-  }
+  const std::string path = list_of(commands, &CLI::App::get_name, " ");
   return describe_unknown_command(*commands.back(), path, rest);
 }
 

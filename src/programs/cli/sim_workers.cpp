@@ -16,6 +16,7 @@
 
 #include "simulation/lab/migration/program.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/immovable.hpp"
 #include "support/net/descriptor.hpp"
 
 namespace quorate::cli {
@@ -133,7 +134,7 @@ RunFailure failure_by_death(std::uint64_t seed, int status, const std::string& s
   return failure;
 }
 
-class Pool {
+class Pool : private Immovable {
  public:
   Pool(const Runs& runs, const RunEvents& events) : runs_(runs), events_(events), workers_(runs.jobs) {
     for (unsigned i = 0; i < runs.jobs; ++i) {
@@ -151,8 +152,6 @@ class Pool {
       }
     }
   }
-  Pool(const Pool&) = delete;
-  Pool& operator=(const Pool&) = delete;
 
   // Runs until all workers are done or a callback returns false. If a worker dies during a run, that seed is reported
   // as failed, and a new worker continues with the next seed.

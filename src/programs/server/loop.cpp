@@ -15,7 +15,6 @@
 #include "programs/server/process/logging.hpp"
 #include "programs/server/process/loop_tags.hpp"
 #include "programs/server/startup/import.hpp"
-#include "replicated_log/host/common/report_exchange.hpp"
 #include "replicated_log/host/posix/true_random.hpp"
 #include "support/base/ensure.hpp"
 #include "support/net/clock.hpp"

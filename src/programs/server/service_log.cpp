@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "replicated_log/formats/feature_level.hpp"
-#include "replicated_log/node/state/clock_keeper.hpp"
 #include "support/net/clock.hpp"
 #include "zookeeper/replica/front/keeper/keeper_tree.hpp"
 #include "zookeeper/replica/writes/growth.hpp"

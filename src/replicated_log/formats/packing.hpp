@@ -5,7 +5,6 @@
 // protocol.
 
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <concepts>
 #include <cstddef>

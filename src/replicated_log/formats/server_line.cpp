@@ -1,6 +1,5 @@
 #include "replicated_log/formats/server_line.hpp"
 
-#include <optional>
 #include <vector>
 
 #include "support/base/text.hpp"

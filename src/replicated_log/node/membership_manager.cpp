@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "replicated_log/formats/entry/configuration.hpp"
 #include "replicated_log/formats/quorum_groups.hpp"
 #include "replicated_log/node/common/server_list.hpp"
 #include "replicated_log/node/members/relocation.hpp"

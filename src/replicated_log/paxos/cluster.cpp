@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "support/base/ensure.hpp"
-#include "support/base/limits.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::paxos {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "replicated_log/paxos/deliberation_check.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 
 namespace quorate::paxos {
@@ -508,10 +509,7 @@ void Founding::elect_restored() {
 // The Paxos decree that chooses the cluster ---------------------------------------------------------------------------
 
 void Founding::open_decree() {
-  std::vector<NodeId> voters;
-  for (const Seat& seat : state_.enrolled) {
-    voters.push_back(seat.id);
-  }
+  std::vector<NodeId> voters = vector_of(state_.enrolled, &Seat::id);
   ensure(holds(state_.enrolled, Seat{.id = config_.self, .incarnation = config_.incarnation}),
          "the stored enrolment includes this directory's incarnation");
   decree_.emplace(Config{.self = config_.self, .voters = std::move(voters)}, state_.decree, Prng(prng_.next_u64()));

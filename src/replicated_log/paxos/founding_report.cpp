@@ -4,21 +4,13 @@
 #include <map>
 
 #include "replicated_log/paxos/founding.hpp"
-#include "support/base/text.hpp"
+#include "support/base/collect.hpp"
 
 namespace quorate::paxos {
 namespace {
 
 std::string text(NodeId id) {
   return std::to_string(raw(id));
-}
-
-std::string text(const std::vector<NodeId>& ids) {
-  std::string line;
-  for (const NodeId id : ids) {
-    append_item(line, text(id));
-  }
-  return line;
 }
 
 std::string text(const std::vector<std::pair<NodeId, ClusterId>>& told) {
@@ -73,12 +65,12 @@ std::string reason(const Report& report) {
 std::string waiting(const Report& report) {
   std::string line;
   if (!report.silent.empty()) {
-    line += "no answer from server " + text(report.silent) + "; ";
+    line += "no answer from server " + list_ids(report.silent) + "; ";
   }
   for (const Difference& difference : report.differences) {
     line += "server " + text(difference.server) + " has different server lines: ";
-    line += difference.only_here.empty() ? "" : "without " + text(difference.only_here) + " ";
-    line += difference.only_there.empty() ? "" : "with " + text(difference.only_there) + " ";
+    line += difference.only_here.empty() ? "" : "without " + list_ids(difference.only_here) + " ";
+    line += difference.only_there.empty() ? "" : "with " + list_ids(difference.only_there) + " ";
     line += "(use the same server lines everywhere); ";
   }
   return line;
@@ -137,11 +129,7 @@ Report Founding::report() const {
                 .silent = {},
                 .differences = {},
                 .missing = missing()};
-  std::vector<NodeId> listed;
-  listed.reserve(config_.listed.size());
-  for (const Listed& server : config_.listed) {
-    listed.push_back(server.id);
-  }
+  std::vector<NodeId> listed = vector_of(config_.listed, &Listed::id);
   for (const Peer& peer : peers_) {
     const bool is_silent = !peer.heard || elapsed_us(peer.heard->at, now_) > 2 * config_.round_us;
     const bool knows_leader = !is_silent && peer.heard->answer.is_led && peer.heard->answer.cluster;
@@ -222,7 +210,7 @@ std::string describe(const Report& report) {
     case Standing::founding:
       return "bootstrap: " + waiting(report) +
              (report.missing.empty() ? "all initial members have registered; choosing the cluster id"
-                                     : "waiting for server " + text(report.missing) + " to register");
+                                     : "waiting for server " + list_ids(report.missing) + " to register");
     case Standing::restoring:
       return restoring(report);
     case Standing::member:

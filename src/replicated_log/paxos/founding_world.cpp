@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "support/base/collect.hpp"
+
 namespace quorate::paxos {
 namespace {
 
@@ -290,11 +292,8 @@ bool FoundingWorld::is_healed() const {
 }
 
 bool FoundingWorld::heal(std::int64_t bound_us) {
-  std::vector<unsigned> everyone;
-  everyone.reserve(ids_.size());
-  for (const NodeId id : ids_) {
-    everyone.push_back(static_cast<unsigned>(raw(id)));
-  }
+  const std::vector<unsigned> everyone =
+      vector_of(ids_, [](const NodeId id) { return static_cast<unsigned>(raw(id)); });
   for (const NodeId id : ids_) {
     Server& server = servers_.at(id);
     cut(id, false);

@@ -7,7 +7,6 @@
 // one vote, and withdraws it only with proof that the candidate will never use that vote. A candidate's silence is no
 // such proof. The functions here are pure. paxos::Founding stores each RestoreState and sends it to the peers.
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "simulation/lab/built_in.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 
 namespace quorate::lab {
@@ -14,14 +15,13 @@ const std::vector<Protocol>& protocols() {
 }
 
 Result<const Protocol*> find_protocol(std::string_view name) {
-  Words names;
   for (const Protocol& protocol : protocols()) {
     if (protocol.name == name) {
       return &protocol;
     }
-    names.push_back(protocol.name);
   }
-  return invalid(fmt::format("there is no protocol '{}'. The protocols are: {}", name, join(names, 0, ", ")));
+  return invalid(
+      fmt::format("there is no protocol '{}'. The protocols are: {}", name, list_of(protocols(), &Protocol::name)));
 }
 
 std::vector<BuiltInScenario> scenarios_of(const Protocol& protocol) {

@@ -17,6 +17,7 @@
 #include "simulation/sim/cluster/place.hpp"
 #include "simulation/sim/liveness/liveness_trial.hpp"
 #include "simulation/sim/nemesis/nemesis.hpp"
+#include "support/base/collect.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -239,11 +240,8 @@ void World::heal() {
 
 // Returns a fingerprint of the servers that wait for admission. It changes when a new server or incarnation is waiting.
 std::uint64_t World::joiners() const {
-  std::uint64_t sum = 0;
-  for (const auto& server : servers_) {
-    sum += server->has_joined() ? 0 : server->incarnation();
-  }
-  return sum;
+  return total_of<std::uint64_t>(servers_,
+                                 [](const auto& server) { return server->has_joined() ? 0 : server->incarnation(); });
 }
 
 // I-401: a healthy quorum must elect a leader, and must do so quickly in nearly all runs.
@@ -414,11 +412,7 @@ std::string World::why_not_converged() const {
 }
 
 std::vector<NodeId> World::company() const {
-  std::vector<NodeId> members;
-  for (const raft::Member& member : nemesis_->leader()->core().configuration().members) {
-    members.push_back(member.id);
-  }
-  return members;
+  return vector_of(nemesis_->leader()->core().configuration().members, &raft::Member::id);
 }
 
 // I-402: after healing, a write at the leader and a read at every member must be answered promptly.

@@ -32,8 +32,6 @@ class World {
 
   World(const Plan& plan, const MakeWorkload& make_workload, Trace::Sink sink = nullptr);
   ~World();
-  World(const World&) = delete;
-  World& operator=(const World&) = delete;
 
   Report run();
 

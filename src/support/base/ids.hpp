@@ -84,7 +84,7 @@ constexpr bool operator>=(NodeId a, NodeId b) {
 }
 
 // Ids 1 to 254 fit into one byte, and every version reads them. The others are "extended": they have longer encodings
-// and need feature level 2 (docs/internals/formats/server-ids.md).
+// in files and messages (docs/internals/formats/server-ids.md).
 inline constexpr std::uint64_t short_id_max = 254;
 constexpr bool is_extended(NodeId id) {
   return encoded(id) > short_id_max;

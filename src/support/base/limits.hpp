@@ -4,7 +4,6 @@
 // defined in that module.
 
 #include <cstddef>
-#include <cstdint>
 
 namespace quorate::limits {
 

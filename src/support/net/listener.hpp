@@ -2,8 +2,6 @@
 
 // A listening TCP socket.
 
-#include <optional>
-
 #include "support/base/result.hpp"
 #include "support/net/address.hpp"
 #include "support/net/descriptor.hpp"

@@ -2,7 +2,6 @@
 
 // A non-blocking TCP connection with TCP_NODELAY, in plaintext or under TLS (support/net/tls/session.hpp).
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <span>

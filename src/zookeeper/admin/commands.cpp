@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
+#include <optional>
 #include <ranges>
 #include <string>
 
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/admin/formats.hpp"
 #include "zookeeper/admin/text.hpp"
@@ -40,11 +42,7 @@ void write_groups(std::string_view name, std::map<Key, std::vector<Value>>& grou
 void write_session(const ConnectionStatus::Session& session, JsonWriter& json) {
   const LatencyStatus& latency = session.latency;
   json.field("session_id", raw(session.id));
-  if (session.id == SessionId{}) {
-    json.field("last_operation", nullptr);
-  } else {
-    json.field("last_operation", session.last_operation);
-  }
+  json.field("last_operation", session.id != SessionId{} ? std::optional(session.last_operation) : std::nullopt);
   json.field("established", raw(session.established));
   json.field("session_timeout", session.timeout_ms);
   json.field("last_cxid", session.last_xid);
@@ -261,12 +259,9 @@ const formats::ServerLine* line_of(const Snapshot& snapshot, NodeId id) {
 using PortOfAddress = std::uint16_t formats::ServerAddress::*;
 
 std::vector<std::string> addresses_of(const formats::ServerLine& line, PortOfAddress port, const char* host = nullptr) {
-  std::vector<std::string> texts;
-  texts.reserve(line.addresses.size());
-  for (const formats::ServerAddress& address : line.addresses) {
-    texts.push_back(host_and_port(host != nullptr ? std::string_view(host) : address.host, address.*port));
-  }
-  return texts;
+  return vector_of(line.addresses, [&](const formats::ServerAddress& address) {
+    return host_and_port(host != nullptr ? std::string_view(host) : address.host, address.*port);
+  });
 }
 
 void write_client_address(const formats::ServerLine& line, JsonWriter& json) {

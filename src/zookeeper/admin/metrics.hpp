@@ -4,7 +4,6 @@
 // dashboards read. Metrics that have no meaning in Quorate are omitted, and Quorate's own come last.
 
 #include <cstdint>
-#include <span>
 #include <string_view>
 #include <vector>
 

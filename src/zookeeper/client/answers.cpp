@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "replicated_log/formats/feature_level.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/wire/zookeeper/client/changes.hpp"
 #include "zookeeper/wire/zookeeper/client/pages.hpp"
@@ -259,12 +260,9 @@ zk::Result<std::vector<std::string>> paths(const Answer& answer) {
 
 zk::Result<std::vector<zk::Identity>> identities(const Answer& answer) {
   return decoded<std::vector<zk::Identity>>(answer, [](const Fields& fields) {
-    std::vector<zk::Identity> result;
-    result.reserve(fields.identities.size());
-    for (const tree::Identity& identity : fields.identities) {
-      result.push_back({std::string(identity.scheme), std::string(identity.id)});
-    }
-    return result;
+    return vector_of(fields.identities, [](const tree::Identity& identity) {
+      return zk::Identity{std::string(identity.scheme), std::string(identity.id)};
+    });
   });
 }
 

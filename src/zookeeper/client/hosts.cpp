@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "replicated_log/formats/server_line.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "support/net/address.hpp"
 #include "zookeeper/tree/common/path.hpp"
@@ -16,10 +17,6 @@ constexpr std::uint16_t default_client_port = 2181;
 // Removes the text up to the next separator from `rest`, and returns it without the blanks around it.
 std::string_view take_trimmed(std::string_view& rest, char separator) {
   return trimmed(take_field(rest, separator), " \t\r");
-}
-
-bool lists(const std::vector<Endpoint>& endpoints, const Endpoint& endpoint) {
-  return std::ranges::find(endpoints, endpoint) != endpoints.end();
 }
 
 bool names_loopback(const Endpoint& endpoint) {
@@ -54,7 +51,7 @@ zk::Result<ConnectString> parse_connect_string(std::string_view text) {
     if (host->host.empty() || host->port == 0) {
       return wrong("a host is empty, or a port is 0");
     }
-    if (Endpoint endpoint{.host = host->host, .port = host->port}; !lists(parsed.endpoints, endpoint)) {
+    if (Endpoint endpoint{.host = host->host, .port = host->port}; !has_element(parsed.endpoints, endpoint)) {
       parsed.endpoints.push_back(std::move(endpoint));
     }
   }
@@ -118,9 +115,10 @@ bool HostList::follow(std::vector<Endpoint> members, Prng& prng) {
   if (members.empty() || members == members_) {
     return true;
   }
-  std::erase_if(ring_, [&](const Endpoint& known) { return lists(members_, known) && !lists(members, known); });
+  std::erase_if(ring_,
+                [&](const Endpoint& known) { return has_element(members_, known) && !has_element(members, known); });
   for (const Endpoint& member : members) {
-    if (!lists(ring_, member)) {
+    if (!has_element(ring_, member)) {
       ring_.push_back(member);
     }
   }
@@ -133,7 +131,7 @@ bool HostList::follow(std::vector<Endpoint> members, Prng& prng) {
 
 void HostList::recall_given() {
   for (const Endpoint& endpoint : given_) {
-    if (!lists(ring_, endpoint)) {
+    if (!has_element(ring_, endpoint)) {
       ring_.push_back(endpoint);
       members_.push_back(endpoint);  // follow() drops only former members.
     }

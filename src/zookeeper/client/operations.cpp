@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "support/base/collect.hpp"
 #include "zookeeper/client/answers.hpp"
 #include "zookeeper/client/hosts.hpp"
 #include "zookeeper/tree/common/path.hpp"
@@ -24,12 +25,9 @@ ByteView null_if_empty(const std::string& text) {
 }
 
 std::vector<tree::AclEntry> acl_views(const zk::Acl& acl) {
-  std::vector<tree::AclEntry> views;
-  views.reserve(acl.size());
-  for (const zk::AclEntry& entry : acl) {
-    views.push_back({.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}});
-  }
-  return views;
+  return vector_of(acl, [](const zk::AclEntry& entry) {
+    return tree::AclEntry{.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}};
+  });
 }
 
 std::string_view read_level_name(zk::ReadLevel level) {

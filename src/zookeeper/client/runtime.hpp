@@ -5,7 +5,6 @@
 //
 // The threads live as long as the Runtime. Tasks still run after Client::close(), on a closed session.
 
-#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -163,8 +162,6 @@ class Hosted {
   Hosted(const zk::Client& client, Make make) : runtime_(Runtime::of(client)) {
     (void)runtime_->run([&](Session& session) { machine_ = make(session, runtime_->deliverer(gate_)); });
   }
-  Hosted(const Hosted&) = delete;
-  Hosted& operator=(const Hosted&) = delete;
   // Stops the user's callbacks, then destroys the machine on the I/O thread. Does neither in a forked child.
   ~Hosted() {
     Machine* machine = machine_.release();

@@ -8,7 +8,6 @@
 #include <deque>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "support/base/prng.hpp"
 #include "zookeeper/client/hosts.hpp"

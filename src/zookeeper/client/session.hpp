@@ -68,8 +68,6 @@ class Session {
  public:
   // The options have passed check_options(). The first tick() asks for a connection.
   Session(const zk::Options& options, Prng prng, MonoTime now);
-  Session(const Session&) = delete;
-  Session& operator=(const Session&) = delete;
   // Pending callbacks are destroyed without being run. A Scope may be destroyed later, but not used.
   ~Session();
 

@@ -13,6 +13,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "support/base/collect.hpp"
 #include "support/base/excerpt.hpp"
 #include "support/base/json_writer.hpp"
 #include "support/base/text.hpp"
@@ -280,11 +281,8 @@ class DumpParser : private std::streambuf {
 
 std::string dump_record(const DumpedZnode& znode) {
   JsonWriter record = znode_json(znode.path, znode.data, znode.is_null);
-  std::vector<std::string> entries;
-  entries.reserve(znode.acl.size());
-  for (const zk::AclEntry& entry : znode.acl) {
-    entries.push_back(acl_text(entry));
-  }
+  const std::vector<std::string> entries =
+      vector_of(znode.acl, [](const zk::AclEntry& entry) { return acl_text(entry); });
   if (!entries.empty()) {
     record.field("acl", entries);
   }

@@ -8,8 +8,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "zookeeper/history/entries.hpp"
 #include "zookeeper/history/pages.hpp"

@@ -7,8 +7,6 @@
 #include <optional>
 #include <quorate/changes.hpp>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "zookeeper/history/paths.hpp"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "support/base/collect.hpp"
 #include "zookeeper/history/paths.hpp"
 
 namespace quorate::history {
@@ -35,10 +36,8 @@ ReplayGuard::ReplayGuard(const Start& start)
     tighten_replay_rules(rules, {.is_off = !start.last_exclusions,
                                  .excluded = start.last_exclusions.value_or(std::vector<std::string>())});
   }
-  std::size_t bytes = 0;
-  for (const std::string& path : rules.excluded) {
-    bytes += path.size() + 1;
-  }
+  const std::size_t bytes =
+      total_of<std::size_t>(rules.excluded, [](const std::string& path) { return path.size() + 1; });
   if (bytes > excluded_bytes_max) {
     rules = {.floor = rules.floor, .is_off = true, .excluded = present_.excluded};
   }

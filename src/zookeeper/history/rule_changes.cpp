@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/wire/zookeeper/access_requests.hpp"
@@ -46,11 +47,7 @@ tree::AccessChange rule_change_of(const zk::Change& change) {
 }
 
 std::string ranges_text(const std::vector<Range>& ranges) {
-  std::string text;
-  for (const Range& each : ranges) {
-    append_item(text, hex_id(each.after + 1) + ".." + hex_id(each.through));
-  }
-  return text;
+  return list_of(ranges, [](const Range& each) { return hex_id(each.after + 1) + ".." + hex_id(each.through); });
 }
 
 }  // namespace quorate::history

@@ -1,6 +1,5 @@
 #include "zookeeper/history/times.hpp"
 
-#include <algorithm>
 #include <string_view>
 #include <utility>
 

@@ -1,11 +1,11 @@
 #include "zookeeper/history/tree_images.hpp"
 
-#include <algorithm>
 #include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/tree/quota.hpp"
@@ -14,11 +14,7 @@ namespace quorate::history {
 namespace {
 
 tree::Status put_image(tree::Tree& tree, std::string_view path, const zk::ZnodeImage& image, std::int64_t counter) {
-  std::vector<tree::AclEntry> acl;
-  acl.reserve(image.acl.size());
-  for (const zk::AclEntry& entry : image.acl) {
-    acl.push_back({.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}});
-  }
+  const std::vector<tree::AclEntry> acl = acl_views(image.acl);
   return tree.put_back(path, {.data = image.is_null ? null_bytes : ByteView(image.data),
                               .acl = acl,
                               .kind = static_cast<tree::ZnodeKind>(image.kind),
@@ -114,6 +110,12 @@ Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction di
     }
   }
   return {};
+}
+
+std::vector<tree::AclEntry> acl_views(const zk::Acl& acl) {
+  return vector_of(acl, [](const zk::AclEntry& entry) {
+    return tree::AclEntry{.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}};
+  });
 }
 
 }  // namespace quorate::history

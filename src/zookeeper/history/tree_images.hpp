@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "support/base/result.hpp"
 #include "zookeeper/history/net_changes.hpp"
@@ -28,5 +29,8 @@ enum class Direction : std::uint8_t {
 // counters are never lowered. Fails with `corrupt` if the changes do not match the tree, which is then unusable.
 Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction direction,
                        std::int32_t session_timeout_ms);
+
+// The result points into `acl`.
+[[nodiscard]] std::vector<tree::AclEntry> acl_views(const zk::Acl& acl);
 
 }  // namespace quorate::history

@@ -9,6 +9,7 @@
 #include "replicated_log/storage/disk_error.hpp"
 #include "replicated_log/storage/whole_file.hpp"
 #include "support/base/checksum.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/wire/disk/journal_packing.hpp"
 
@@ -391,10 +392,7 @@ Result<void> Journal::close_file() {
 // ---- Deleting.
 
 std::uint64_t Journal::file_bytes() const {
-  std::uint64_t bytes = 0;
-  for (const JournalFile& file : files_) {
-    bytes += file.bytes;
-  }
+  std::uint64_t bytes = total_of<std::uint64_t>(files_, &JournalFile::bytes);
   for (const JournalFile& file : other_files_) {
     bytes += file.bytes;
   }

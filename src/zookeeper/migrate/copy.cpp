@@ -11,6 +11,7 @@
 
 #include "replicated_log/formats/quorum_groups.hpp"
 #include "replicated_log/formats/server_line.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/limits.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/tree.hpp"
@@ -21,16 +22,8 @@ namespace {
 
 constexpr std::size_t marks_a_kind = 32;
 
-bool has_id(std::span<const NodeId> ids, NodeId id) {
-  return std::ranges::find(ids, id) != ids.end();
-}
-
-std::string list_ids(std::span<const NodeId> ids) {
-  std::string text;
-  for (const NodeId id : ids) {
-    append_item(text, std::to_string(raw(id)));
-  }
-  return text.empty() ? "none" : text;
+std::string ids_or_none(std::span<const NodeId> ids) {
+  return ids.empty() ? "none" : list_ids(ids);
 }
 
 Verdict wait_for(const QuorumSystem& system, std::span<const NodeId> present, std::string_view named_by,
@@ -40,7 +33,7 @@ Verdict wait_for(const QuorumSystem& system, std::span<const NodeId> present, st
           .origin = nullptr,
           .reason = fmt::format(
               "waiting for the imported data of {} of ZooKeeper's voters ({}, by {}); compared so far: {}{}",
-              system.quorum_text(), list_ids(system.voters) + groups, named_by, list_ids(present), remarks)};
+              system.quorum_text(), ids_or_none(system.voters) + groups, named_by, ids_or_none(present), remarks)};
 }
 
 const Stamp* find_mark(const Copy& copy, std::int64_t zxid) {
@@ -94,8 +87,8 @@ Verdict choose(const QuorumSystem& listed, std::span<const Copy* const> ranked, 
     }
     return {.kind = Verdict::Kind::start,
             .origin = &candidate,
-            .reason = fmt::format("of servers {}, {} has the newest data{}", list_ids(supporters), describe(candidate),
-                                  remarks)};
+            .reason = fmt::format("of servers {}, {} has the newest data{}", ids_or_none(supporters),
+                                  describe(candidate), remarks)};
   }
   std::ranges::sort(present);
   return wait_for(listed, present, "the server lines", remarks);
@@ -143,7 +136,7 @@ std::vector<NodeId> recorded_voters(const DataTree& data) {
   for (const std::string_view text : split(position ? data.znodes()[*position].data : empty_bytes, '\n')) {
     const Result<formats::ServerLine> line = formats::parse_server_line(text);
     if (text.starts_with("server.") && line && !line->observer && voters.size() < limits::servers_max &&
-        !has_id(voters, node_id(line->id))) {
+        !has_element(voters, node_id(line->id))) {
       voters.push_back(node_id(line->id));
     }
   }
@@ -158,7 +151,7 @@ QuorumGroups recorded_groups(const DataTree& data) {
 }
 
 bool counts(const Copy& copy) {
-  return has_id(copy.voters, copy.server) && (copy.current_epoch > 0 || copy.last_zxid > 0) && !copy.has_loss;
+  return has_element(copy.voters, copy.server) && (copy.current_epoch > 0 || copy.last_zxid > 0) && !copy.has_loss;
 }
 
 // Within one ensemble, a zxid has the same timestamp on every server, because the leader sets it. Two different
@@ -204,7 +197,7 @@ Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies, co
     }
     if (!std::ranges::equal(copy.voters, voters)) {
       uncounted +=
-          fmt::format("; server {} was imported with other voters ({})", raw(copy.server), list_ids(copy.voters));
+          fmt::format("; server {} was imported with other voters ({})", raw(copy.server), ids_or_none(copy.voters));
     } else if (copy.groups != groups) {
       uncounted += fmt::format("; server {} was imported with other quorums ({})", raw(copy.server),
                                formats::describe_groups(copy.groups));

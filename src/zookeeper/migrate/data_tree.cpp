@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "support/base/checksum.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/tree/tree.hpp"
@@ -198,11 +199,9 @@ void DataTree::prune() {
 }
 
 std::uint64_t DataTree::digest(Charset charset) const {
-  std::uint64_t sum = 0;
-  for (const Znode& znode : znodes_) {
-    sum += znode.is_deleted ? 0 : wire::znode_digest(znode.path, znode.data, znode.stat, charset);
-  }
-  return sum;
+  return total_of<std::uint64_t>(znodes_, [&](const Znode& znode) {
+    return znode.is_deleted ? 0 : wire::znode_digest(znode.path, znode.data, znode.stat, charset);
+  });
 }
 
 bool DataTree::has_only_ascii_paths() const {

@@ -9,7 +9,6 @@
 #include "replicated_log/formats/entry/configuration.hpp"
 #include "replicated_log/host/common/split_risk.hpp"
 #include "replicated_log/host/disk/loss_files.hpp"
-#include "replicated_log/host/startup/open_data.hpp"
 #include "replicated_log/host/startup/restored_directory.hpp"
 #include "replicated_log/storage/directory/acceptance.hpp"
 #include "replicated_log/storage/opening/explain.hpp"

@@ -7,6 +7,7 @@
 
 #include "replicated_log/host/common/split_risk.hpp"
 #include "replicated_log/storage/directory/data_directory.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/display/shell_word.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/recovery/loss_text.hpp"
@@ -22,11 +23,7 @@ using host::servers_named;
 
 std::string flag_with_ids(std::string_view flag, std::vector<NodeId> ids) {
   std::ranges::sort(ids);
-  std::string list;
-  for (const NodeId id : ids) {
-    append_item(list, std::to_string(raw(id)), ",");
-  }
-  return list.empty() ? "" : fmt::format(" {} {}", flag, list);
+  return ids.empty() ? "" : fmt::format(" {} {}", flag, list_ids(ids, ","));
 }
 
 std::string command_of(const Invocation& call) {

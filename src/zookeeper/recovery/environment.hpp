@@ -4,7 +4,6 @@
 
 #include <functional>
 
-#include "replicated_log/formats/disk/snapshot_format.hpp"
 #include "replicated_log/storage/opening/inspect.hpp"
 #include "support/base/ids.hpp"
 

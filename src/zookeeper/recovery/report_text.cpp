@@ -1,6 +1,5 @@
 #include "zookeeper/recovery/report_text.hpp"
 
-#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -3,7 +3,6 @@
 // Puts the servers' reports into words and JSON.
 
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "support/base/json_writer.hpp"

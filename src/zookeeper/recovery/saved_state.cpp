@@ -8,11 +8,9 @@
 #include "replicated_log/host/startup/restored_directory.hpp"
 #include "replicated_log/node/state/lineage.hpp"
 #include "replicated_log/storage/directory/founding_file.hpp"
-#include "replicated_log/storage/opening/loss_review.hpp"
 #include "support/base/checksum.hpp"
 #include "support/base/display/shell_word.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
-#include "zookeeper/wire/disk/content_format.hpp"
 #include "zookeeper/wire/disk/snapshot_items.hpp"
 
 namespace quorate::recovery {

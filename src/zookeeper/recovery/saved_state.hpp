@@ -3,7 +3,6 @@
 // Reads the state from which a new cluster can go on: a data directory or a backup, with or without the changes of a
 // journal.
 
-#include <functional>
 #include <string>
 
 #include "zookeeper/recovery/point_in_time.hpp"

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 
 namespace quorate::recovery {
@@ -107,7 +108,7 @@ Effort effort_of(const Source& source, const ServerReports& reports) {
 // Lists all data from which the side could go on, and each journal together with the data that it may continue.
 std::vector<Source> list_sources(const ServerReports& reports, const Side* side, const DataEnd& backup) {
   const auto is_of_side = [&](const ServerReport& report) {
-    return side != nullptr && has_id(side->servers, report.server);
+    return side != nullptr && has_element(side->servers, report.server);
   };
   // Beside a second side of the same cluster, data may belong to either unless it is shown to continue this one.
   const bool has_rival = side != nullptr && std::ranges::any_of(reports, [&](const ServerReport& report) {
@@ -168,10 +169,6 @@ const ServerReport& report_at(const ServerReports& reports, NodeId server) {
   const auto found = std::ranges::find(reports, server, &ServerReport::server);
   ensure(found != reports.end(), "a step names only listed servers");
   return *found;
-}
-
-bool has_id(const std::vector<NodeId>& ids, NodeId id) {
-  return std::ranges::find(ids, id) != ids.end();
 }
 
 std::vector<Side> find_sides(const ServerReports& reports) {

@@ -3,7 +3,6 @@
 // Compares the data that the reports show: which servers share one history, and which source has the most of it.
 
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "replicated_log/formats/peer/server_report.hpp"

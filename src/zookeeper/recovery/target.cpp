@@ -6,7 +6,6 @@
 
 #include "replicated_log/host/disk/loss_files.hpp"
 #include "replicated_log/host/startup/empty_guard.hpp"
-#include "replicated_log/storage/directory/founding_file.hpp"
 #include "replicated_log/storage/whole_file.hpp"
 #include "zookeeper/wire/disk/content_format.hpp"
 

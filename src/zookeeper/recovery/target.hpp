@@ -4,8 +4,6 @@
 // three get the same guarantees from it: no session can be resumed, no zxid is used again, no old data is
 // deleted, and an interrupted command can be run again.
 
-#include <string>
-
 #include "replicated_log/host/startup/staged_state.hpp"
 #include "zookeeper/recovery/saved_state.hpp"
 

@@ -4,7 +4,6 @@
 #include <memory>
 #include <optional>
 #include <quorate/client.hpp>
-#include <utility>
 
 #include "zookeeper/client/runtime.hpp"
 #include "zookeeper/subtree/context.hpp"

@@ -8,8 +8,8 @@
 #include <optional>
 #include <span>
 #include <string_view>
-#include <utility>
 
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/state.hpp"
 #include "zookeeper/tree/store/child_order.hpp"
@@ -177,11 +177,8 @@ bool may_read_child(const Tree& tree, CredentialsView credentials, std::string_v
 }
 
 std::int64_t count_hidden(const Tree& tree, CredentialsView credentials, std::string_view path) {
-  std::int64_t hidden = 0;
-  for (const std::string_view top : tree.access().hidden_below(credentials, path)) {
-    hidden += tree.count_descendants(top).value_or(0);
-  }
-  return hidden;
+  return total_of<std::int64_t>(tree.access().hidden_below(credentials, path),
+                                [&](const std::string_view top) { return tree.count_descendants(top).value_or(0); });
 }
 
 bool Tree::allows(AclId acl, std::int32_t wanted, CredentialsView credentials) const {

@@ -2,7 +2,6 @@
 // snapshot in step, so that operations above it cannot forget one of them.
 
 #include <algorithm>
-#include <string>
 #include <utility>
 
 #include "support/base/ensure.hpp"

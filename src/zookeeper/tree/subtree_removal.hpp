@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "support/base/ids.hpp"
 #include "zookeeper/tree/common/status.hpp"
 #include "zookeeper/tree/common/types.hpp"
 #include "zookeeper/tree/store/znode_store.hpp"

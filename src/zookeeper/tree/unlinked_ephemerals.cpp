@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "support/base/collect.hpp"
 #include "zookeeper/tree/state.hpp"
 
 namespace quorate::tree {
@@ -88,11 +89,9 @@ std::uint64_t UnlinkedEphemerals::remaining_terms(const TreeState& state) const 
 }
 
 std::uint64_t UnlinkedEphemerals::terms_between(const TreeState& state, std::size_t first, std::size_t end) const {
-  std::uint64_t sum = 0;
-  for (const DoomedEphemerals::Item& item : doomed_.items().subspan(first, end - first)) {
-    sum += state.terms_of(item.slot, item.key);
-  }
-  return sum;
+  return total_of<std::uint64_t>(doomed_.items().subspan(first, end - first), [&](const DoomedEphemerals::Item& item) {
+    return state.terms_of(item.slot, item.key);
+  });
 }
 
 }  // namespace quorate::tree

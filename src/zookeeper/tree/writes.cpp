@@ -10,7 +10,6 @@
 
 #include "support/base/ensure.hpp"
 #include "zookeeper/tree/common/path.hpp"
-#include "zookeeper/tree/quota.hpp"
 #include "zookeeper/tree/state.hpp"
 
 namespace quorate::tree {

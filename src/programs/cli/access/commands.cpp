@@ -1,6 +1,5 @@
 #include "programs/cli/access/commands.hpp"
 
-#include <algorithm>
 #include <fmt/format.h>
 #include <functional>
 #include <quorate/client.hpp>

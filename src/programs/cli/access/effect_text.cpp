@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "programs/cli/connect/terminal.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/display/visible.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
@@ -17,11 +18,8 @@ using reports::member_of;
 using reports::text_at;
 
 std::string names_at(const Json& object, const char* key) {
-  std::string names;
-  for (const Json& name : member_of(object, key)) {
-    append_item(names, name.is_string() ? visible_text(name.get<std::string>()) : "?");
-  }
-  return names;
+  return list_of(member_of(object, key),
+                 [](const Json& name) { return name.is_string() ? visible_text(name.get<std::string>()) : "?"; });
 }
 
 void list_clients(const Json& effect, const tree::AccessRule& rule, bool is_dry_run) {

@@ -1,6 +1,5 @@
 #include "programs/cli/connect/upgrade_refusal.hpp"
 
-#include "zookeeper/client/answers.hpp"
 #include "zookeeper/client/public/client_calls.hpp"
 
 namespace quorate::cli {

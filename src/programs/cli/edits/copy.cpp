@@ -9,7 +9,6 @@
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/edits/commands.hpp"
 #include "programs/cli/edits/last_words.hpp"
-#include "programs/cli/history/change_text.hpp"
 #include "programs/cli/znodes/operation_runner.hpp"
 #include "programs/cli/znodes/transfer.hpp"
 #include "support/base/display/shell_word.hpp"

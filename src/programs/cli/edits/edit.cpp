@@ -14,7 +14,6 @@
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/connect/text.hpp"
 #include "programs/cli/edits/commands.hpp"
-#include "programs/cli/history/change_text.hpp"
 #include "programs/cli/input/input_file.hpp"
 #include "programs/cli/znodes/notation.hpp"
 #include "programs/cli/znodes/operation_runner.hpp"

@@ -7,16 +7,16 @@
 #include <string_view>
 #include <utility>
 
+#include "support/base/immovable.hpp"
+
 namespace quorate::cli::edits {
 
 // While this object exists, SIGINT, SIGTERM and SIGHUP print a message about the state that the command leaves behind,
 // and then terminate the process as usual. A process has at most one instance.
-class LastWords {
+class LastWords : private Immovable {
  public:
   LastWords(std::string_view command, std::string_view state);
   ~LastWords();
-  LastWords(const LastWords&) = delete;
-  LastWords& operator=(const LastWords&) = delete;
 
   // Replaces the message. Call it before sending a request that would make the previous message wrong.
   void set(std::string_view state);

@@ -5,7 +5,6 @@
 #include <optional>
 #include <quorate/holding.hpp>
 #include <string>
-#include <vector>
 
 #include "programs/cli/guard/process_group.hpp"
 #include "programs/cli/guard/watchdog.hpp"

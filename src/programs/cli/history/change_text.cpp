@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstdint>
 #include <fmt/format.h>
 #include <span>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "programs/cli/znodes/notation.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "support/base/utf8.hpp"
 #include "zookeeper/dump/notation.hpp"
@@ -23,10 +23,9 @@ namespace {
 constexpr std::size_t short_value_bytes_max = 60;
 
 std::string whole_acl_text(const zk::Acl& acl, std::size_t entries_max = SIZE_MAX) {
-  std::string text;
-  for (const zk::AclEntry& entry : std::span(acl).first(std::min(acl.size(), entries_max))) {
-    append_item(text, dump::acl_text(entry), ",");
-  }
+  const std::string text = list_of(
+      std::span(acl).first(std::min(acl.size(), entries_max)),
+      [](const zk::AclEntry& entry) { return dump::acl_text(entry); }, ",");
   if (acl.empty()) {
     return "(withheld)";
   }
@@ -170,10 +169,8 @@ std::optional<JsonWriter> image_json(std::string_view path, const zk::ZnodeImage
 JsonWriter change_json(const zk::Change& change) {
   std::optional<JsonWriter> author;
   if (change.author) {
-    std::vector<std::string> identities;
-    for (const zk::Identity& identity : change.author->identities) {
-      identities.push_back(identity.scheme + ":" + identity.id);
-    }
+    const std::vector<std::string> identities = vector_of(
+        change.author->identities, [](const zk::Identity& identity) { return identity.scheme + ":" + identity.id; });
     author = json_line()
                  .text_or_null("session", change.author->session_id == 0 ? "" : hex_id(change.author->session_id))
                  .field("server", change.author->server_id)

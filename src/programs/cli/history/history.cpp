@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <ranges>
-#include <utility>
 
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/history/change_text.hpp"

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "programs/cli/connect/terminal.hpp"
-#include "programs/cli/history/change_text.hpp"
 #include "support/base/display/shell_word.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/history/entry_reader.hpp"

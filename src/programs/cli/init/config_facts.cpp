@@ -6,12 +6,12 @@
 #include <fmt/format.h>
 #include <map>
 
-#include "programs/cli/init/cluster_files.hpp"
 #include "programs/server/config/client_tls_config.hpp"
 #include "programs/server/config/properties.hpp"
 #include "programs/server/secrets/super_digests.hpp"
 #include "programs/server/startup/start.hpp"
 #include "replicated_log/storage/posix_disk.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/display/shell_word.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/replica/front/auth/digest.hpp"
@@ -111,10 +111,8 @@ Result<std::string> shell_facts(const std::string& path, const std::string& myid
     return failure(ErrorCode::invalid, server::describe(*error));
   }
   const server::Config& config = reading.config;
-  std::string peers;
-  for (const formats::ServerLine& line : config.cluster.servers) {
-    append_item(peers, line.addresses.front().host, " ");
-  }
+  const std::string peers =
+      list_of(config.cluster.servers, [](const formats::ServerLine& line) { return line.addresses.front().host; }, " ");
   std::string ports = config.has_plain_port ? std::to_string(config.port) : "";
   if (config.client_tls && config.client_tls->port != 0) {
     append_item(ports, std::to_string(config.client_tls->port), " ");

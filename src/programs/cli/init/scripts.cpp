@@ -4,7 +4,6 @@
 #include <initializer_list>
 #include <utility>
 
-#include "programs/cli/init/cluster_files.hpp"
 #include "programs/cli/init/embedded_files.hpp"
 #include "support/base/display/shell_word.hpp"
 #include "support/base/ensure.hpp"

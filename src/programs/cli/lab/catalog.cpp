@@ -6,6 +6,7 @@
 
 #include "simulation/lab/built_in.hpp"
 #include "simulation/lab/protocols.hpp"
+#include "support/base/collect.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -58,12 +59,7 @@ std::string catalog_section(std::string_view title, const std::vector<lab::Named
 }
 
 std::vector<lab::Named> catalog_items(const lab::Words& sentences) {
-  std::vector<lab::Named> rows;
-  rows.reserve(sentences.size());
-  for (const std::string& sentence : sentences) {
-    rows.push_back({"", sentence});
-  }
-  return rows;
+  return vector_of(sentences, [](const std::string& sentence) { return lab::Named{"", sentence}; });
 }
 
 std::string list_lab_protocols() {
@@ -100,21 +96,16 @@ std::string list_lab_protocols_as_json() {
 }
 
 std::string explain_lab_protocol(const lab::Protocol& protocol) {
-  std::vector<lab::Named> scenarios;
-  for (const lab::BuiltInScenario& built_in : lab::scenarios_of(protocol)) {
-    scenarios.push_back({built_in.name, built_in.scenario.title});
-  }
-  std::vector<lab::Named> parameters;
-  parameters.reserve(protocol.parameters.size());
-  for (const lab::Parameter& parameter : protocol.parameters) {
-    parameters.push_back(
-        {parameter.name + "=" + parameter.initial, fmt::format("{} ({})", parameter.summary, parameter.values)});
-  }
-  std::vector<lab::Named> commands;
-  commands.reserve(protocol.commands.size());
-  for (const lab::Command& command : protocol.commands) {
-    commands.push_back({command.name + " " + command.arguments, command.summary});
-  }
+  const std::vector<lab::Named> scenarios = vector_of(
+      lab::scenarios_of(protocol),
+      [](const lab::BuiltInScenario& built_in) { return lab::Named{built_in.name, built_in.scenario.title}; });
+  const std::vector<lab::Named> parameters = vector_of(protocol.parameters, [](const lab::Parameter& parameter) {
+    return lab::Named{parameter.name + "=" + parameter.initial,
+                      fmt::format("{} ({})", parameter.summary, parameter.values)};
+  });
+  const std::vector<lab::Named> commands = vector_of(protocol.commands, [](const lab::Command& command) {
+    return lab::Named{command.name + " " + command.arguments, command.summary};
+  });
   std::vector<lab::Named> messages;
   messages.reserve(protocol.legend.size());
   for (const auto& [type, label, summary] : protocol.legend) {

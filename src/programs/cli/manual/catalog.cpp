@@ -1,8 +1,10 @@
 #include "programs/cli/manual/catalog.hpp"
 
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <iterator>
 
 namespace quorate::cli::manual {
 namespace {
@@ -270,9 +272,7 @@ std::vector<CatalogGroup> operating_groups() {
 const std::vector<CatalogGroup>& command_catalog() {
   static const std::vector<CatalogGroup> catalog = [] {
     std::vector<CatalogGroup> groups = everyday_groups();
-    for (const CatalogGroup& group : operating_groups()) {
-      groups.push_back(group);
-    }
+    std::ranges::copy(operating_groups(), std::back_inserter(groups));
     return groups;
   }();
   return catalog;

@@ -10,6 +10,7 @@
 #include "programs/cli/manual/catalog.hpp"
 #include "programs/cli/manual/notes.hpp"
 #include "programs/cli/manual/prose.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::cli::manual {
@@ -85,10 +86,9 @@ std::string synopsis_section(const Command& command) {
 }
 
 std::string parameter_paragraph(const std::string& tag, const Parameter& parameter) {
-  std::string description;
-  for (const std::string_view line : split_nonempty(parameter.description, '\n')) {
-    append_item(description, roff_sentence(std::string(line)), ".br\n");
-  }
+  const std::string description = list_of(
+      split_nonempty(parameter.description, '\n'),
+      [](const std::string_view line) { return roff_sentence(std::string(line)); }, ".br\n");
   std::string out = ".TP\n" + tag + "\n" + description;
   if (!parameter.choices.empty()) {
     out += roff_sentence(fmt::format("One of: {}", fmt::join(parameter.choices, ", ")));
@@ -103,10 +103,7 @@ std::string parameter_paragraph(const std::string& tag, const Parameter& paramet
 }
 
 std::string option_tag(const Parameter& option) {
-  std::string tag;
-  for (const std::string& name : option.names) {
-    append_item(tag, roff_bold(name));
-  }
+  const std::string tag = list_of(option.names, roff_bold);
   return option.value_name.empty() ? tag : tag + " " + roff_italic(option.value_name);
 }
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "programs/cli/connect/progress.hpp"
-#include "programs/cli/connect/terminal.hpp"
 #include "support/base/text.hpp"
 #include "support/net/clock.hpp"
 #include "zookeeper/subtree_blocking/calls.hpp"

@@ -2,7 +2,6 @@
 
 #include <array>
 
-#include "programs/cli/play/catalog.hpp"
 #include "programs/cli/play/grading.hpp"
 #include "programs/cli/play/replay.hpp"
 

@@ -6,18 +6,15 @@
 
 #include "simulation/lab/framework/session.hpp"
 #include "simulation/lab/shrink/shrink.hpp"
+#include "support/base/immovable.hpp"
 
 namespace quorate::cli::play {
 namespace {
 
 // Runs the simulation for one request. It advances one step at a time and checks the limits after each, so that no
 // scenario can exceed them.
-class Replay {
+class Replay : private Immovable {
  public:
-  Replay() = default;
-  Replay(const Replay&) = delete;
-  Replay& operator=(const Replay&) = delete;
-
   Result<void> run(const RunRequest& request, bool is_traced) {
     lab::Listeners listeners;
     if (is_traced) {

@@ -1,6 +1,5 @@
 #include "programs/cli/reports/api.hpp"
 
-#include <algorithm>
 #include <cstdint>
 #include <fmt/format.h>
 #include <utility>
@@ -9,6 +8,7 @@
 #include "programs/cli/connect/table.hpp"
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/server/process/exit_codes.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "support/net/time_text.hpp"
 #include "zookeeper/admin/cluster/leader_history.hpp"
@@ -21,11 +21,7 @@ constexpr std::size_t answer_nesting_max = 64;
 
 std::string text_of(const Json& value) {
   if (value.is_array()) {
-    std::string list;
-    for (const Json& element : value) {
-      append_item(list, element.is_array() ? "" : text_of(element));
-    }
-    return list;
+    return list_of(value, [](const Json& element) { return element.is_array() ? "" : text_of(element); });
   }
   return value.is_string() ? value.get<std::string>() : (value.is_number() ? value.dump() : "");
 }

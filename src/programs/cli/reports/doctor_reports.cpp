@@ -7,7 +7,6 @@
 
 #include "programs/cli/connect/four_letter_word.hpp"
 #include "programs/cli/connect/terminal.hpp"
-#include "programs/cli/connect/text.hpp"
 #include "programs/cli/input/input_file.hpp"
 #include "programs/server/config/client_tls_config.hpp"
 #include "programs/server/startup/backup_file.hpp"

@@ -18,6 +18,7 @@
 #include "programs/cli/reports/commands.hpp"
 #include "programs/cli/reports/holds.hpp"
 #include "programs/cli/reports/screen.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::cli::reports {
@@ -77,10 +78,8 @@ std::string top_row_name(const TopList& list, const Json& row) {
   if (name.empty() && std::string_view(list.name) == "identity") {
     name = "anonymous";
   }
-  std::string details;
-  for (const Json& operation : member_of(row, "operations")) {
-    append_item(details, text_at(operation, "operation"));
-  }
+  std::string details =
+      list_of(member_of(row, "operations"), [](const Json& operation) { return text_at(operation, "operation"); });
   if (std::string_view(list.name) == "session") {
     details = text_at(row, "address");
     if (const std::string identities = text_at(row, "identities"); !identities.empty()) {

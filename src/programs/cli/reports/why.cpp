@@ -7,7 +7,7 @@
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/reports/api.hpp"
 #include "programs/cli/reports/commands.hpp"
-#include "support/base/text.hpp"
+#include "support/base/collect.hpp"
 
 namespace quorate::cli::reports {
 
@@ -32,10 +32,9 @@ void print_session(const Json& answer) {
   print_fact("Client", text_at(session, "address"));
   print_fact("Identity", text_at(session, "identities"));
   print_fact("Timeout", duration_at(session, "timeout_ms"));
-  std::string paths;
-  for (const Json& path : member_of(session, "ephemerals")) {
-    append_item(paths, path.is_string() ? name_for_stdout(path.get<std::string>()) : "");
-  }
+  const std::string paths = list_of(member_of(session, "ephemerals"), [](const Json& path) {
+    return path.is_string() ? name_for_stdout(path.get<std::string>()) : "";
+  });
   const std::string count = text_at(session, "ephemeral_count");
   const bool is_whole = std::to_string(member_of(session, "ephemerals").size()) == count;
   print_fact("Ephemerals",

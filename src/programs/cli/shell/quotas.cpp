@@ -7,7 +7,6 @@
 
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/shell/requests.hpp"
-#include "programs/cli/znodes/notation.hpp"
 #include "programs/cli/znodes/subtree.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/subtree_blocking/calls.hpp"

@@ -15,6 +15,7 @@
 
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/shell/input.hpp"
+#include "support/base/immovable.hpp"
 
 namespace quorate::cli::shell {
 
@@ -33,7 +34,7 @@ std::string history_file() {
 
 // libedit reads its keys through read_key(), which also waits for watch events and signals. That keeps all output on
 // one thread, and lets the line that is being typed be drawn again below an event.
-class TerminalInput final : public Input {
+class TerminalInput final : public Input, private Immovable {
  public:
   TerminalInput(Notices& notices, Completer completer) : notices_(notices), completer_(std::move(completer)) {
     (void)std::setlocale(LC_CTYPE, "C.UTF-8");  // Paths are UTF-8. In the C locale, libedit would drop non-ASCII input.
@@ -60,8 +61,6 @@ class TerminalInput final : public Input {
     }
     signal_descriptor_ = ::signalfd(-1, &signals_, SFD_CLOEXEC | SFD_NONBLOCK);
   }
-  TerminalInput(const TerminalInput&) = delete;
-  TerminalInput& operator=(const TerminalInput&) = delete;
   ~TerminalInput() override {
     ::close(signal_descriptor_);
     el_end(editor_);

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "programs/cli/input/input_file.hpp"
-#include "programs/server/config/config_values.hpp"
 #include "programs/server/config/properties.hpp"
 #include "support/base/text.hpp"
 

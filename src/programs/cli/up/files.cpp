@@ -10,6 +10,7 @@
 #include "replicated_log/host/posix/true_random.hpp"
 #include "replicated_log/storage/posix_disk.hpp"
 #include "replicated_log/storage/whole_file.hpp"
+#include "support/base/text.hpp"
 
 namespace quorate::cli::up {
 
@@ -44,12 +45,8 @@ Result<void> write(const std::string& directory, const std::string& name, const 
 }
 
 int count_server_lines(const std::string& path) {
-  std::ifstream file(path);
-  int count = 0;
-  for (std::string line; std::getline(file, line);) {
-    count += line.starts_with("server.") ? 1 : 0;
-  }
-  return count;
+  const auto is_server_line = [](std::string_view line) { return line.starts_with("server."); };
+  return static_cast<int>(std::ranges::count_if(split(contents(path), '\n'), is_server_line));
 }
 
 Result<void> write_files_of(const Layout& layout, const Place& place) {

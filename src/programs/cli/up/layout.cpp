@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "replicated_log/raft/common/quorum.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::cli::up {
@@ -89,11 +90,8 @@ Result<Layout> plan_layout(const Wishes& wishes, int found) {
 }
 
 std::string connection_string(const Layout& layout) {
-  std::string text;
-  for (const Place& place : layout.servers) {
-    append_item(text, fmt::format("127.0.0.1:{}", place.client_port), ",");
-  }
-  return text;
+  return list_of(
+      layout.servers, [](const Place& place) { return fmt::format("127.0.0.1:{}", place.client_port); }, ",");
 }
 
 std::string config_text(const Layout& layout, const Place& place) {

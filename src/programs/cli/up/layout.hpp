@@ -3,7 +3,6 @@
 // Where the servers of `quorate up` live: directories, ports, and the text of their configuration. Nothing here touches
 // a file.
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>

@@ -14,7 +14,6 @@
 #include "programs/cli/up/order.hpp"
 #include "programs/cli/up/service_wait.hpp"
 #include "programs/cli/up/terminal.hpp"
-#include "programs/server/process/exit_codes.hpp"
 #include "support/net/poller.hpp"
 #include "support/net/signal_reader.hpp"
 

@@ -6,6 +6,8 @@
 #include <string>
 #include <termios.h>
 
+#include "support/base/immovable.hpp"
+
 namespace quorate::cli::up {
 
 // Writes to standard output. The table is shown only if that is a terminal and this process is in the foreground.
@@ -27,12 +29,10 @@ class Screen {
 };
 
 // Reads standard input key by key and without echo. The destructor restores the terminal.
-class Keyboard {
+class Keyboard : private Immovable {
  public:
   explicit Keyboard(bool is_wanted);
   ~Keyboard();
-  Keyboard(const Keyboard&) = delete;
-  Keyboard& operator=(const Keyboard&) = delete;
 
   // Whether standard input is a terminal with this process in the foreground.
   [[nodiscard]] bool is_there() const { return former_.has_value(); }

@@ -4,13 +4,11 @@
 #include <fmt/format.h>
 #include <fnmatch.h>
 #include <functional>
-#include <utility>
 #include <vector>
 
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/past/point.hpp"
 #include "programs/cli/znodes/commands.hpp"
-#include "programs/cli/znodes/notation.hpp"
 #include "programs/cli/znodes/subtree.hpp"
 #include "programs/cli/znodes/tree_source.hpp"
 #include "support/base/json_writer.hpp"

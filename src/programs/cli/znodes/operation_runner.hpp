@@ -20,8 +20,6 @@ class OperationRunner final : private subtree::Host {
   // `command` must outlive this object.
   OperationRunner(zk::Client& client, std::string_view command);
   ~OperationRunner() override;
-  OperationRunner(const OperationRunner&) = delete;
-  OperationRunner& operator=(const OperationRunner&) = delete;
 
   // The context for constructing a state machine. Requests on it may be made only inside run().
   [[nodiscard]] subtree::Context& context() { return runner_.context(); }

@@ -12,18 +12,17 @@
 
 #include "replicated_log/formats/entry/content_format.hpp"
 #include "support/base/ids.hpp"
+#include "support/base/immovable.hpp"
 #include "support/base/result.hpp"
 
 namespace quorate::rsm {
 
 // A new directory, which is removed with this object.
-class Folder {
+class Folder : private Immovable {
  public:
   // Throws std::filesystem::filesystem_error.
   explicit Folder(const std::filesystem::path& parent);
   ~Folder();
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
 
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }
 
@@ -42,13 +41,11 @@ class LoadJob;
 class SaveJob;
 
 // Any thread may call the functions that are not virtual.
-class MachineHost {
+class MachineHost : private Immovable {
  public:
   // Folders are made in `scratch`.
   MachineHost(Maker maker, std::filesystem::path scratch) : maker_(std::move(maker)), scratch_(std::move(scratch)) {}
   virtual ~MachineHost() = default;
-  MachineHost(const MachineHost&) = delete;
-  MachineHost& operator=(const MachineHost&) = delete;
 
   // Returns whether the state machine keeps its state on disk, so that its snapshots may have attachments.
   [[nodiscard]] bool has_files() const { return maker_.takes_directory; }

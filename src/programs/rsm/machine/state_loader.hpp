@@ -9,16 +9,15 @@
 #include <utility>
 
 #include "programs/rsm/machine/load_job.hpp"
+#include "support/base/immovable.hpp"
 
 namespace quorate::rsm {
 
-class StateLoader {
+class StateLoader : private Immovable {
  public:
   // `first` loads the snapshot of this index. If it is null, the empty state is made at once, which may throw.
   StateLoader(MachineHost& host, std::shared_ptr<LoadJob> first, Index index);
   ~StateLoader() { abandon(); }
-  StateLoader(const StateLoader&) = delete;
-  StateLoader& operator=(const StateLoader&) = delete;
 
   // Null until the first load has ended.
   [[nodiscard]] const std::shared_ptr<Instance>& instance() const { return instance_; }

@@ -8,15 +8,14 @@
 #include <utility>
 
 #include "programs/rsm/machine/save_job.hpp"
+#include "support/base/immovable.hpp"
 
 namespace quorate::rsm {
 
-class StateSaver {
+class StateSaver : private Immovable {
  public:
   explicit StateSaver(MachineHost& host) : host_(host) {}
   ~StateSaver() { abandon(); }
-  StateSaver(const StateSaver&) = delete;
-  StateSaver& operator=(const StateSaver&) = delete;
 
   // Returns true while a save() is running, even if that snapshot was abandoned.
   [[nodiscard]] bool is_busy() const { return job_ && !job_->has_ended(); }

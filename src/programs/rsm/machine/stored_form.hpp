@@ -4,7 +4,6 @@
 // (docs/internals/formats/library.md), and the conversion of a state to records.
 
 #include <atomic>
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <quorate/rsm/state_machine.hpp>

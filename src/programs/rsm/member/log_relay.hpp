@@ -21,8 +21,6 @@ class LogRelay {
   explicit LogRelay(decltype(Options::log) log);
   // Delivers the waiting lines first.
   ~LogRelay();
-  LogRelay(const LogRelay&) = delete;
-  LogRelay& operator=(const LogRelay&) = delete;
 
   // Any thread may call this.
   void write(Level level, std::string line);

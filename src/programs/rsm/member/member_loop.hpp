@@ -6,7 +6,6 @@
 
 #include <atomic>
 #include <exception>
-#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -21,6 +20,7 @@
 #include "replicated_log/host/posix/last_words.hpp"
 #include "replicated_log/host/posix/socket_transport.hpp"
 #include "replicated_log/host/posix/threaded_storage.hpp"
+#include "support/base/immovable.hpp"
 #include "support/net/poller.hpp"
 
 namespace quorate::rsm {
@@ -38,12 +38,10 @@ struct Shared {
   std::optional<std::string> loss_refusal;  // Why accept_loss() is refused.
 };
 
-class MemberLoop final : private host::MemberApplication {
+class MemberLoop final : private host::MemberApplication, private Immovable {
  public:
   // The references outlive the loop.
   MemberLoop(const Settings& settings, MachineHost& host, OpenedMember opened, Shared& shared);
-  MemberLoop(const MemberLoop&) = delete;
-  MemberLoop& operator=(const MemberLoop&) = delete;
 
   // Loads the member's own snapshot, while the Standby takes its turns. Returns whether there is a state now. If not,
   // run() returns the reason at once.

@@ -10,6 +10,7 @@
 #include <mutex>
 #include <thread>
 
+#include "support/base/immovable.hpp"
 #include "support/net/waker.hpp"
 
 namespace quorate::rsm {
@@ -20,16 +21,12 @@ class Standby {
   // `waker` ends its wait.
   Standby(std::function<bool()> turn, net::Waker& waker);
   ~Standby();
-  Standby(const Standby&) = delete;
-  Standby& operator=(const Standby&) = delete;
 
   // While this exists, the main thread must touch nothing that a turn uses. Its destructor waits for a running turn.
-  class Absence {
+  class Absence : private Immovable {
    public:
     explicit Absence(Standby& standby);
     ~Absence();
-    Absence(const Absence&) = delete;
-    Absence& operator=(const Absence&) = delete;
 
    private:
     Standby& standby_;

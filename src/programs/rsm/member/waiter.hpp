@@ -25,8 +25,6 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
 
   Waiter() = default;
   ~Waiter();
-  Waiter(const Waiter&) = delete;
-  Waiter& operator=(const Waiter&) = delete;
 
   // Makes `call` deliver its result to this waiter. For a read, `reader` is the function to run on the state machine;
   // otherwise pass null. `reader` is never called after wait() has returned.

@@ -5,12 +5,10 @@
 
 namespace quorate::rsm {
 
-class SkewedClocks {
+class SkewedClocks : private Immovable {
  public:
   SkewedClocks();
   ~SkewedClocks();
-  SkewedClocks(const SkewedClocks&) = delete;
-  SkewedClocks& operator=(const SkewedClocks&) = delete;
 };
 
 }  // namespace quorate::rsm

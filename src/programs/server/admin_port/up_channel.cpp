@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <cerrno>
 #include <cstdlib>
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -13,7 +12,6 @@
 #include "replicated_log/raft/common/quorum.hpp"
 #include "support/base/text.hpp"
 #include "support/net/clock.hpp"
-#include "zookeeper/http_api/reads/fresh_reads.hpp"
 
 namespace quorate::server {
 

@@ -19,8 +19,6 @@ class UpChannel {
   // to the switches, and answers questions on a thread.
   UpChannel(Config& config, LoopLink& loop);
   ~UpChannel();
-  UpChannel(const UpChannel&) = delete;
-  UpChannel& operator=(const UpChannel&) = delete;
 
  private:
   void answer_questions(LoopLink& loop) const;

@@ -3,7 +3,6 @@
 // The client loops of a server, as its main loop sees them: several with a thread each, or one without on a small
 // machine. New clients are shared out among them.
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>

@@ -8,7 +8,6 @@
 #include "programs/server/config/loop_config.hpp"
 #include "programs/server/process/logging.hpp"
 #include "programs/server/process/loop_tags.hpp"
-#include "replicated_log/host/posix/true_random.hpp"
 
 namespace quorate::server {
 

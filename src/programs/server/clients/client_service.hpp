@@ -3,9 +3,7 @@
 // Owns everything that serves clients: the ports, the connection limits and the client loops. It assigns each new
 // connection to a loop, where it stays until it closes. Main loop only.
 
-#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <vector>
 
@@ -15,7 +13,6 @@
 #include "programs/server/config/config.hpp"
 #include "support/net/listener.hpp"
 #include "support/net/poller.hpp"
-#include "zookeeper/replica/front/front.hpp"
 #include "zookeeper/replica/replica.hpp"
 
 namespace quorate::server {

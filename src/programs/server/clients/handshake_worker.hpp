@@ -43,8 +43,6 @@ class HandshakeWorker {
   };
 
   explicit HandshakeWorker(Shared& shared);
-  HandshakeWorker(const HandshakeWorker&) = delete;
-  HandshakeWorker& operator=(const HandshakeWorker&) = delete;
   ~HandshakeWorker();
 
   void start();

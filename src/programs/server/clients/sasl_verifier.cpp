@@ -1,6 +1,5 @@
 #include "programs/server/clients/sasl_verifier.hpp"
 
-#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>

@@ -21,8 +21,6 @@ class SaslVerifier {
   SaslVerifier(std::shared_ptr<const SaslConfig> config, ClientLimits& limits, replica::Front& front,
                std::function<void(Task)> to_loop);
   ~SaslVerifier();
-  SaslVerifier(const SaslVerifier&) = delete;
-  SaslVerifier& operator=(const SaslVerifier&) = delete;
 
   // Queues new tokens for checking. Call it once per loop iteration.
   void forward(std::span<replica::SaslToken> tokens);

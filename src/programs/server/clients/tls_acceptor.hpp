@@ -29,8 +29,6 @@ class TlsAcceptor {
  public:
   // config.client_tls must be set. `let_in` is called on a thread of the pool, with clients that `limits` has counted.
   TlsAcceptor(const Config& config, SecurePort port, ClientLimits& limits, std::function<void(NewClient&&)> let_in);
-  TlsAcceptor(const TlsAcceptor&) = delete;
-  TlsAcceptor& operator=(const TlsAcceptor&) = delete;
   ~TlsAcceptor();
 
   void start();

@@ -3,7 +3,6 @@
 // The settings that say how clients authenticate: providers, the JAAS file, SASL and enforce.auth
 // (operations 9.5, 9.6). A key that asks for protection is honoured or is an error.
 
-#include <memory>
 #include <string>
 #include <vector>
 

@@ -3,15 +3,11 @@
 // How a server takes part in a cluster, as its configuration says (operations 1.2, 1.5).
 
 #include <cstdint>
-#include <memory>
 #include <string>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 #include "replicated_log/formats/server_line.hpp"
 #include "replicated_log/host/common/cluster_options.hpp"
-#include "support/base/ids.hpp"
 
 namespace quorate::server {
 

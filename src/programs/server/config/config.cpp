@@ -18,7 +18,6 @@
 #include "programs/server/config/shared_settings.hpp"
 #include "replicated_log/formats/feature_level.hpp"
 #include "replicated_log/formats/server_line.hpp"
-#include "support/base/limits.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/admin/four_letter_words.hpp"
 #include "zookeeper/replica/front/auth/digest.hpp"

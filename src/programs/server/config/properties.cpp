@@ -121,6 +121,7 @@ Result<std::vector<Property>> parse_properties(std::string_view bytes) {
   if (!text) {
     return std::unexpected(text.error());
   }
+  const bool is_utf16 = bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF");
   std::vector<Property> properties;
   Lines lines(*text);
   std::string_view line;
@@ -144,6 +145,13 @@ Result<std::vector<Property>> parse_properties(std::string_view bytes) {
     Result<Property> property = parse_logical_line(logical, number);
     if (!property) {
       return std::unexpected(property.error());
+    }
+    // In UTF-16, a setting that `echo` has appended reads as Chinese characters, and would pass as an unknown key.
+    if (is_utf16 && !std::ranges::all_of(property->key, [](unsigned char c) { return c < 0x80; })) {
+      return failure(ErrorCode::invalid,
+                     "line " + std::to_string(number) +
+                         ": the file is in UTF-16, but this key is not ASCII, as when text in another encoding was "
+                         "appended; write the line again, and save the file as UTF-8");
     }
     properties.push_back(std::move(*property));
   }

@@ -22,7 +22,7 @@ struct Property {
 };
 
 // Returns the properties in the file's order, including duplicate keys. Fails on a malformed \u escape, as Java does,
-// and on an encoding that decode_text() refuses.
+// on an encoding that decode_text() refuses, and on a key in UTF-16 that is not ASCII.
 Result<std::vector<Property>> parse_properties(std::string_view bytes);
 
 // Returns the numbers of the lines whose key a later line sets again. Java keeps only the last value of a key.

@@ -12,9 +12,9 @@
 
 #include "programs/server/config/config.hpp"
 #include "programs/server/config/config_servers.hpp"
-#include "programs/server/config/config_values.hpp"
 #include "programs/server/config/properties.hpp"
 #include "programs/server/process/logging.hpp"
+#include "programs/server/process/pause.hpp"
 #include "replicated_log/formats/quorum_groups.hpp"
 #include "replicated_log/node/members/listings.hpp"
 
@@ -74,16 +74,7 @@ ServerLineWatcher::ServerLineWatcher(const ClusterConfig& cluster, NodeId self)
       own_(*cluster.find(self)),
       lines_(cluster.servers),
       groups_(cluster.groups),
-      thread_(&ServerLineWatcher::watch, this) {}
-
-ServerLineWatcher::~ServerLineWatcher() {
-  {
-    const std::scoped_lock lock(mutex_);
-    is_stopping_ = true;
-  }
-  stop_.notify_one();
-  thread_.join();
-}
+      thread_([this](const std::stop_token& stop) { watch(stop); }) {}
 
 std::vector<formats::ServerLine> ServerLineWatcher::lines() const {
   const std::scoped_lock lock(mutex_);
@@ -102,15 +93,11 @@ QuorumGroups ServerLineWatcher::groups() const {
   return groups_;
 }
 
-void ServerLineWatcher::watch() {
+void ServerLineWatcher::watch(const std::stop_token& stop) {
   (void)::pthread_setname_np(::pthread_self(), "server-lines");
-  const auto waits_on = [this] {
-    std::unique_lock lock(mutex_);
-    return !stop_.wait_for(lock, std::chrono::seconds(1), [this] { return is_stopping_; });
-  };
   std::optional<std::string> previous;
   std::optional<std::string> handled;
-  while (waits_on()) {
+  while (pause_unless_stopped(stop, std::chrono::seconds(1))) {
     const Result<std::string> text = read_config_file(path_);
     const std::string present = text ? *text : text.error().message;
     if (std::exchange(previous, present) == present && std::exchange(handled, present) != present) {

@@ -5,7 +5,6 @@
 // in a row agree, because an editor may write the file in place. An unusable file is logged, and the previous lines
 // stay in force.
 
-#include <condition_variable>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -29,27 +28,22 @@ class ServerLineWatcher final : public host::ServerLineSource {
  public:
   // Follows `cluster.watched_file`, beginning with `cluster.servers`, which include the line of `self`.
   ServerLineWatcher(const ClusterConfig& cluster, NodeId self);
-  ServerLineWatcher(const ServerLineWatcher&) = delete;
-  ServerLineWatcher& operator=(const ServerLineWatcher&) = delete;
-  ~ServerLineWatcher() override;
 
   [[nodiscard]] std::vector<formats::ServerLine> lines() const override;
   [[nodiscard]] std::vector<formats::ServerLine> lines_for_start() const override;
   [[nodiscard]] QuorumGroups groups() const override;
 
  private:
-  void watch();
+  void watch(const std::stop_token& stop);
   void reload(const Result<std::string>& text);
 
   const std::string path_;
   const bool allows_single_voter_;
   const formats::ServerLine own_;
   mutable std::mutex mutex_;
-  std::condition_variable stop_;
   std::vector<formats::ServerLine> lines_;
   QuorumGroups groups_;
-  bool is_stopping_ = false;
-  std::thread thread_;
+  std::jthread thread_;  // It comes last, so that it ends before the members that it uses.
 };
 
 }  // namespace quorate::server

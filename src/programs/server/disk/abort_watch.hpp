@@ -5,7 +5,6 @@
 
 #include <csignal>
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "replicated_log/host/common/report_exchange.hpp"

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "programs/server/config/loop_config.hpp"
-#include "programs/server/process/logging.hpp"
 #include "replicated_log/storage/modification_time.hpp"
 #include "replicated_log/storage/segment/segment.hpp"
 

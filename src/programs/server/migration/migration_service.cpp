@@ -1,6 +1,5 @@
 #include "programs/server/migration/migration_service.hpp"
 
-#include <algorithm>
 #include <fmt/format.h>
 #include <malloc.h>
 #include <utility>

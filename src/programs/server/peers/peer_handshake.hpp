@@ -26,8 +26,6 @@ class PeerHandshake final : public host::TlsHandshake {
   // Starts an outbound connection to `host`, which resolved to `address`. See PeerSecurity::outbound_ways() for `way`.
   PeerHandshake(const PeerSecurity& security, std::size_t way, std::string host, const net::Address& address);
   ~PeerHandshake() override;
-  PeerHandshake(const PeerHandshake&) = delete;
-  PeerHandshake& operator=(const PeerHandshake&) = delete;
 
   [[nodiscard]] bool is_computing() const override;
   [[nodiscard]] std::optional<host::HostProof> login() const override;

@@ -3,7 +3,6 @@
 // One side of the SASL exchange between two servers, without I/O (docs/internals/formats/peer.md). Authentication is
 // mutual: each side succeeds only when the other has proved that it knows the password or the Kerberos key.
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -12,7 +11,6 @@
 
 #include "programs/server/config/peer_security_config.hpp"
 #include "programs/server/peers/peer_mechanism.hpp"
-#include "support/auth/sasl.hpp"
 #include "support/base/bytes.hpp"
 #include "support/base/result.hpp"
 

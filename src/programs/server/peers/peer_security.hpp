@@ -24,8 +24,6 @@ class PeerSecurity final : public host::LinkSecurity {
  public:
   // Fails if a key store or trust store cannot be used.
   static Result<std::shared_ptr<const PeerSecurity>> open(PeerSecurityConfig config);
-  PeerSecurity(const PeerSecurity&) = delete;
-  PeerSecurity& operator=(const PeerSecurity&) = delete;
   ~PeerSecurity() override;
 
   [[nodiscard]] std::unique_ptr<host::Handshake> accept(net::tls::HandshakeLimit& limit,

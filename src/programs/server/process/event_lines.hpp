@@ -12,7 +12,6 @@
 #include "programs/server/process/disconnect_cause.hpp"
 #include "programs/server/process/logging.hpp"
 #include "replicated_log/host/common/line_limit.hpp"
-#include "replicated_log/raft/common/types.hpp"
 #include "support/base/ids.hpp"
 #include "zookeeper/replica/front/front.hpp"
 #include "zookeeper/replica/replica.hpp"

@@ -1,7 +1,6 @@
 #include "programs/server/process/logging.hpp"
 
 #include <array>
-#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <mutex>

@@ -9,30 +9,21 @@
 
 #include "programs/server/config/config.hpp"
 #include "programs/server/process/logging.hpp"
+#include "programs/server/process/pause.hpp"
 
 namespace quorate::server {
 
 FollowedFile::FollowedFile(std::string what, std::string path, Receiver take)
-    : what_(std::move(what)), path_(std::move(path)), take_(std::move(take)), thread_(&FollowedFile::follow, this) {}
+    : what_(std::move(what)),
+      path_(std::move(path)),
+      take_(std::move(take)),
+      thread_([this](const std::stop_token& stop) { follow(stop); }) {}
 
-FollowedFile::~FollowedFile() {
-  {
-    const std::scoped_lock lock(mutex_);
-    is_stopping_ = true;
-  }
-  stop_.notify_one();
-  thread_.join();
-}
-
-void FollowedFile::follow() {
+void FollowedFile::follow(const std::stop_token& stop) {
   (void)::pthread_setname_np(::pthread_self(), "secret-reload");
-  const auto waits_on = [this] {
-    std::unique_lock lock(mutex_);
-    return !stop_.wait_for(lock, std::chrono::milliseconds(500), [this] { return is_stopping_; });
-  };
   std::optional<std::string> previous;
   std::optional<std::string> handled;
-  while (waits_on()) {
+  while (pause_unless_stopped(stop, std::chrono::milliseconds(500))) {
     // A pipe gives its content only once, and opening it again could block for ever.
     if (struct stat file{}; ::stat(path_.c_str(), &file) == 0 && !S_ISREG(file.st_mode)) {
       continue;

@@ -1,8 +1,6 @@
 #pragma once
 
-#include <condition_variable>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <thread>
 
@@ -20,20 +18,14 @@ class FollowedFile {
 
   // `what` names the secret in the log.
   FollowedFile(std::string what, std::string path, Receiver take);
-  FollowedFile(const FollowedFile&) = delete;
-  FollowedFile& operator=(const FollowedFile&) = delete;
-  ~FollowedFile();
 
  private:
-  void follow();
+  void follow(const std::stop_token& stop);
 
   const std::string what_;
   const std::string path_;
   const Receiver take_;
-  std::mutex mutex_;
-  std::condition_variable stop_;
-  bool is_stopping_ = false;
-  std::thread thread_;
+  std::jthread thread_;  // It comes last, so that it ends before the members that it uses.
 };
 
 }  // namespace quorate::server

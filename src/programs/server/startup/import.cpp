@@ -4,7 +4,6 @@
 #include <chrono>
 #include <filesystem>
 #include <fmt/format.h>
-#include <memory>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -17,7 +16,6 @@
 #include "replicated_log/host/posix/true_random.hpp"
 #include "replicated_log/host/startup/open_data.hpp"
 #include "replicated_log/storage/directory/data_directory.hpp"
-#include "replicated_log/storage/posix_disk.hpp"
 #include "replicated_log/storage/snapshot/snapshots.hpp"
 #include "replicated_log/storage/whole_file.hpp"
 #include "support/base/text_encoding.hpp"

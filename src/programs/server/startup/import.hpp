@@ -6,7 +6,6 @@
 // The snapshot stays staged until the servers have agreed whose data the cluster starts from. A standalone server uses
 // it at once.
 
-#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>

@@ -20,10 +20,8 @@
 #include "replicated_log/storage/directory/data_directory.hpp"
 #include "replicated_log/storage/disk.hpp"
 #include "replicated_log/storage/log/wal.hpp"
-#include "support/base/ids.hpp"
 #include "support/base/result.hpp"
 #include "support/net/listener.hpp"
-#include "zookeeper/replica/replica.hpp"
 
 namespace quorate::server {
 

@@ -6,7 +6,6 @@
 #include "programs/server/process/logging.hpp"
 #include "programs/server/process/worker.hpp"
 #include "replicated_log/storage/posix_disk.hpp"
-#include "replicated_log/storage/snapshot/snapshots.hpp"
 #include "support/net/clock.hpp"
 #include "zookeeper/wire/disk/snapshot_items.hpp"
 
@@ -64,11 +63,7 @@ Result<storage::Recovery> read_state(storage::DataDirectory& directory, StopWatc
 
 replica::Restored with_tree(node::StoredLog stored, tree::Tree tree) {
   stored.log.time = tree.last_time();
-  return {.log = std::move(stored.log),
-          .tree = std::move(tree),
-          .header = std::move(stored.header),
-          .is_forming = stored.is_forming,
-          .lineage = std::move(stored.lineage)};
+  return replica::Restored::of(std::move(stored), std::move(tree));
 }
 
 }  // namespace quorate::server

@@ -7,7 +7,6 @@
 
 #include "programs/server/config/config.hpp"
 #include "programs/server/process/signals.hpp"
-#include "replicated_log/paxos/cluster.hpp"
 #include "replicated_log/storage/directory/data_directory.hpp"
 #include "replicated_log/storage/opening/recovery.hpp"
 #include "support/base/ids.hpp"

@@ -1,13 +1,15 @@
 #include "programs/server/tls/reloading_context.hpp"
 
 #include <chrono>
-#include <ctime>
 #include <fmt/format.h>
+#include <functional>
 #include <pthread.h>
 #include <utility>
 
 #include "programs/server/process/logging.hpp"
+#include "programs/server/process/pause.hpp"
 #include "programs/server/process/signals.hpp"
+#include "support/base/collect.hpp"
 #include "support/net/clock.hpp"
 #include "support/net/time_text.hpp"
 #include "support/net/tls/trust_manager.hpp"
@@ -47,23 +49,15 @@ Result<std::unique_ptr<ReloadingContext>> ReloadingContext::open(std::string nam
     return std::unexpected(context.error());
   }
   self->context_ = std::move(*context);
-  self->thread_ = std::thread(&ReloadingContext::watch, self.get(), std::move(seen), hangups);
+  self->thread_ = std::jthread(std::bind_front(&ReloadingContext::watch, self.get()), std::move(seen), hangups);
   const std::scoped_lock lock(open_contexts().mutex);
   open_contexts().all.push_back(self.get());
   return self;
 }
 
 ReloadingContext::~ReloadingContext() {
-  if (!thread_.joinable()) {
-    return;
-  }
-  {
-    const std::scoped_lock lock(open_contexts().mutex, mutex_);
-    std::erase(open_contexts().all, this);
-    is_stopping_ = true;
-  }
-  stop_.notify_one();
-  thread_.join();
+  const std::scoped_lock lock(open_contexts().mutex);
+  std::erase(open_contexts().all, this);
 }
 
 net::tls::ContextPtr ReloadingContext::current() const {
@@ -86,13 +80,9 @@ CertificateStatus ReloadingContext::status() const {
           .failed_reloads = failed_reloads_};
 }
 
-void ReloadingContext::watch(std::vector<auth::StoreContent> seen, std::uint64_t hangups) {
+void ReloadingContext::watch(const std::stop_token& stop, std::vector<auth::StoreContent> seen, std::uint64_t hangups) {
   (void)::pthread_setname_np(::pthread_self(), "tls-reload");
-  const auto waits_on = [this] {
-    std::unique_lock lock(mutex_);
-    return !stop_.wait_for(lock, std::chrono::seconds(1), [this] { return is_stopping_; });
-  };
-  while (waits_on()) {
+  while (pause_unless_stopped(stop, std::chrono::seconds(1))) {
     const std::uint64_t hangups_before = std::exchange(hangups, hangup_count());
     bool is_due = hangups != hangups_before;
     if (config_.reloads_on_change) {
@@ -129,12 +119,7 @@ void ReloadingContext::reload() {
 
 std::vector<CertificateStatus> certificate_statuses() {
   const std::scoped_lock lock(open_contexts().mutex);
-  std::vector<CertificateStatus> statuses;
-  statuses.reserve(open_contexts().all.size());
-  for (const ReloadingContext* context : open_contexts().all) {
-    statuses.push_back(context->status());
-  }
-  return statuses;
+  return vector_of(open_contexts().all, [](const ReloadingContext* context) { return context->status(); });
 }
 
 void ReloadingContext::report_lockouts(admin::LockoutReport& into) const {

@@ -4,7 +4,6 @@
 // files once a second, so that neither a slow file system nor decrypting a store blocks an event loop. An unusable
 // store is logged, and the last good context stays. Established connections are never affected.
 
-#include <condition_variable>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -35,8 +34,6 @@ class ReloadingContext {
  public:
   // Fails as load_tls_context() does. `name` appears in the log and in certificate_statuses().
   static Result<std::unique_ptr<ReloadingContext>> open(std::string name, TlsConfig config);
-  ReloadingContext(const ReloadingContext&) = delete;
-  ReloadingContext& operator=(const ReloadingContext&) = delete;
   ~ReloadingContext();
 
   // The context for the next connection. Any thread may call these.
@@ -49,19 +46,17 @@ class ReloadingContext {
 
  private:
   ReloadingContext(std::string name, TlsConfig config);
-  void watch(std::vector<auth::StoreContent> seen, std::uint64_t hangups);
+  void watch(const std::stop_token& stop, std::vector<auth::StoreContent> seen, std::uint64_t hangups);
   void reload();
 
   const std::string name_;
   const TlsConfig config_;
   CertificatesInUse clients_;
   mutable std::mutex mutex_;
-  std::condition_variable stop_;
   net::tls::ContextPtr context_;
   std::uint64_t reloads_ = 0;
   std::uint64_t failed_reloads_ = 0;
-  bool is_stopping_ = false;
-  std::thread thread_;
+  std::jthread thread_;  // It comes last, so that it ends before the members that it uses.
 };
 
 // Returns the status of every ReloadingContext in the process, for the metrics. Any thread may call it.

@@ -3,7 +3,6 @@
 // A batch is a run of entries with the same term and time. It is the unit of storage and replication (design chapters 3
 // and 8). A batch carries its own checksum, so the same bytes can go to disk and to the peers.
 
-#include <cstdint>
 #include <span>
 #include <string>
 #include <vector>

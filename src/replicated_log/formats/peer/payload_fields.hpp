@@ -10,7 +10,6 @@
 #include <optional>
 #include <string>
 #include <type_traits>
-#include <utility>
 #include <vector>
 
 #include "replicated_log/formats/packing.hpp"
@@ -19,7 +18,6 @@
 #include "support/base/bytes.hpp"
 #include "support/base/ensure.hpp"
 #include "support/base/ids.hpp"
-#include "support/base/limits.hpp"
 
 namespace quorate::formats {
 

@@ -4,7 +4,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 
 #include "replicated_log/formats/feature_level.hpp"
 #include "replicated_log/formats/peer/peer_hello.hpp"

@@ -7,7 +7,6 @@
 #include <functional>
 #include <map>
 #include <span>
-#include <utility>
 #include <vector>
 
 #include "replicated_log/formats/peer/server_report.hpp"

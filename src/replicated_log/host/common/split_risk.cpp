@@ -8,7 +8,7 @@
 
 #include "replicated_log/formats/entry/configuration.hpp"
 #include "replicated_log/formats/quorum_groups.hpp"
-#include "support/base/text.hpp"
+#include "support/base/collect.hpp"
 
 namespace quorate::host {
 
@@ -98,11 +98,7 @@ std::optional<std::string> objection_of(NodeId objector) {
 }
 
 std::string servers_named(const std::vector<NodeId>& ids) {
-  std::string list;
-  for (const NodeId id : ids) {
-    append_item(list, std::to_string(raw(id)));
-  }
-  return (ids.size() == 1 ? "server " : "servers ") + list;
+  return (ids.size() == 1 ? "server " : "servers ") + list_ids(ids);
 }
 
 }  // namespace quorate::host

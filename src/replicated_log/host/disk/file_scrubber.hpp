@@ -7,7 +7,6 @@
 // data that passes verification.
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
-#include <vector>
 
 #include "replicated_log/storage/disk_error.hpp"
 #include "support/base/ensure.hpp"

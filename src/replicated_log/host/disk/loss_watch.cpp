@@ -1,7 +1,6 @@
 #include "replicated_log/host/disk/loss_watch.hpp"
 
 #include <algorithm>
-#include <fmt/format.h>
 
 #include "replicated_log/host/common/split_risk.hpp"
 #include "replicated_log/storage/directory/acceptance.hpp"

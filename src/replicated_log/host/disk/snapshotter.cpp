@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
-#include <vector>
 
 #include "replicated_log/formats/disk/snapshot_format.hpp"
 #include "replicated_log/storage/directory/lineage_file.hpp"

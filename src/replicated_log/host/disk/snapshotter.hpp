@@ -5,17 +5,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
-#include <string>
-#include <vector>
 
 #include "replicated_log/host/common/host_stats.hpp"
 #include "replicated_log/host/disk/disk_environment.hpp"
 #include "replicated_log/host/disk/storage_options.hpp"
 #include "replicated_log/node/node.hpp"
-#include "replicated_log/raft/common/types.hpp"
 #include "replicated_log/storage/directory/data_directory.hpp"
 #include "replicated_log/storage/snapshot/snapshots.hpp"
 #include "support/base/ids.hpp"

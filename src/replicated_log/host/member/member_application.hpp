@@ -4,7 +4,6 @@
 
 #include <cstdint>
 
-#include "replicated_log/node/common/node_types.hpp"
 #include "replicated_log/node/common/pump.hpp"
 #include "support/base/ids.hpp"
 

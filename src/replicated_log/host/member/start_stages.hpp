@@ -4,7 +4,6 @@
 // exchanges bootstrap messages. Call turn() whenever messages have arrived, and several times a second, until
 // is_over().
 
-#include <cstdint>
 #include <span>
 #include <string>
 #include <utility>

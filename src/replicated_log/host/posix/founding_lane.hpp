@@ -6,7 +6,6 @@
 #include "replicated_log/host/peers/bootstrap_port.hpp"
 #include "replicated_log/host/posix/socket_transport.hpp"
 #include "replicated_log/paxos/founding.hpp"
-#include "replicated_log/storage/directory/data_directory.hpp"
 #include "support/base/ids.hpp"
 #include "support/net/listener.hpp"
 #include "support/net/poller.hpp"

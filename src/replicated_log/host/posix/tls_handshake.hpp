@@ -8,7 +8,6 @@
 #include <string>
 #include <string_view>
 
-#include "replicated_log/host/posix/link_security.hpp"
 #include "replicated_log/host/posix/socket_transport.hpp"
 #include "support/net/tls/context.hpp"
 

@@ -31,8 +31,6 @@ class Worker {
   Worker(const char* name, Priority priority);
   // Runs what is queued, then ends the thread.
   ~Worker();
-  Worker(const Worker&) = delete;
-  Worker& operator=(const Worker&) = delete;
 
   void post(Task task) { tasks_.post(std::move(task)); }
   // From now on, a task that throws ends the thread and wakes `alarm`, instead of ending the process.

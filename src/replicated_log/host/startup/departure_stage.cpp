@@ -2,9 +2,7 @@
 
 #include <cstdlib>
 #include <fmt/format.h>
-#include <string_view>
 #include <utility>
-#include <vector>
 
 #include "replicated_log/host/startup/directory_report.hpp"
 #include "replicated_log/host/startup/restored_directory.hpp"

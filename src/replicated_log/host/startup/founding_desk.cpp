@@ -1,8 +1,6 @@
 #include "replicated_log/host/startup/founding_desk.hpp"
 
-#include <fmt/format.h>
 #include <iterator>
-#include <string>
 
 #include "replicated_log/formats/server_line.hpp"
 #include "replicated_log/host/disk/loss_files.hpp"

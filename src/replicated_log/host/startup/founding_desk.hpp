@@ -5,7 +5,6 @@
 // the data directory. The caller transports the messages.
 
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "replicated_log/formats/peer/peer_hello.hpp"

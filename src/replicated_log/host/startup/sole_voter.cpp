@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <string>
-#include <vector>
 
 #include "replicated_log/node/membership_manager.hpp"
 #include "replicated_log/storage/whole_file.hpp"

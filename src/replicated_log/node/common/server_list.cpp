@@ -1,17 +1,13 @@
 #include "replicated_log/node/common/server_list.hpp"
 
 #include <algorithm>
-#include <array>
-#include <initializer_list>
 #include <optional>
 #include <utility>
 
 #include "replicated_log/formats/entry/configuration.hpp"
 #include "replicated_log/formats/quorum_groups.hpp"
-#include "replicated_log/raft/common/quorum.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
-#include "support/base/limits.hpp"
-#include "support/base/text.hpp"
 
 namespace quorate::node {
 namespace {
@@ -75,11 +71,12 @@ ServerList servers_of(const raft::Configuration& configuration) {
 }
 
 std::string describe(const ServerList& servers) {
-  std::string text;
-  for (const formats::ServerLine& line : servers) {
-    append_item(text, std::string(line_key) + std::to_string(line.id) + "=" + formats::canonical_value(line), "\n");
-  }
-  return text;
+  return list_of(
+      servers,
+      [&](const formats::ServerLine& line) {
+        return std::string(line_key) + std::to_string(line.id) + "=" + formats::canonical_value(line);
+      },
+      "\n");
 }
 
 std::string describe_members(const raft::Configuration& configuration) {

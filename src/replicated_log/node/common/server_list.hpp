@@ -14,7 +14,6 @@
 
 #include "replicated_log/formats/server_line.hpp"
 #include "replicated_log/raft/common/configuration.hpp"
-#include "support/base/bytes.hpp"
 #include "support/base/ids.hpp"
 #include "support/base/result.hpp"
 #include "support/base/text.hpp"

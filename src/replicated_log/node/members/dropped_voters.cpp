@@ -5,7 +5,6 @@
 #include <iterator>
 #include <set>
 
-#include "replicated_log/raft/common/membership.hpp"
 #include "replicated_log/raft/common/quorum.hpp"
 
 namespace quorate::node {

@@ -6,6 +6,7 @@
 
 #include "replicated_log/node/common/server_list.hpp"
 #include "replicated_log/raft/common/quorum.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::node {
@@ -22,12 +23,7 @@ void set_observer(raft::Member& member, formats::ServerLine line, bool is_observ
 }  // namespace
 
 std::vector<NodeId> listed_ids(std::span<const formats::ServerLine> lines) {
-  std::vector<NodeId> ids;
-  ids.reserve(lines.size());
-  for (const formats::ServerLine& line : lines) {
-    ids.push_back(node_id(line.id));
-  }
-  return ids;
+  return vector_of(lines, [](const formats::ServerLine& line) { return node_id(line.id); });
 }
 
 formats::ListedServers report_of_lines(std::span<const formats::ServerLine> lines, const QuorumGroups& groups) {

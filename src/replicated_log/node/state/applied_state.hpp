@@ -51,15 +51,6 @@ class AppliedState {
       advance_by_control_entry(entry);
     }
   }
-  // Returns what advance() would find, and changes nothing.
-  [[nodiscard]] Committed preview(const raft::Entry& entry) const {
-    Committed found;
-    found.entry = &entry;
-    found.is_void =
-        entry.kind == raft::EntryKind::command && (!read_command(entry, found) || found.command.number == 0 ||
-                                                   found.command.number != streams_.next(found.command.stream));
-    return found;
-  }
   // Replaces this state with the one in a snapshot's header.
   void load(const formats::SnapshotHeader& header);
   // Returns a snapshot header for this state, without the application's fields.

@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <utility>
 
 #include "replicated_log/node/common/node_types.hpp"
 #include "support/base/prng.hpp"

@@ -3,7 +3,6 @@
 // VoterClocks keeps the latest reading of each voter's wall clock, and computes the time that a majority has reached
 // . Network delay can make a clock seem to be behind, but never ahead.
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 #include "support/base/limits.hpp"
 
@@ -66,11 +67,7 @@ std::optional<std::uint64_t> StreamIntake::offer(formats::StreamWrites&& writes)
 }
 
 std::size_t StreamIntake::waiting() const {
-  std::size_t count = 0;
-  for (const Queue& queue : queues_) {
-    count += queue.commands.size();
-  }
-  return count;
+  return total_of<std::size_t>(queues_, [](const Queue& queue) { return queue.commands.size(); });
 }
 
 void StreamIntake::gather(OwnStream& own, raft::ProposalRoom room, std::vector<Blob>& into) {

@@ -2,7 +2,6 @@
 
 // Which configuration is in force, and which one may follow it (dissertation chapter 4).
 
-#include <cstddef>
 #include <vector>
 
 #include "replicated_log/raft/common/configuration.hpp"

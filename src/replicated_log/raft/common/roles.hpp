@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "replicated_log/raft/common/progress.hpp"
-#include "replicated_log/raft/common/types.hpp"
 #include "support/base/ids.hpp"
 
 namespace quorate::raft {

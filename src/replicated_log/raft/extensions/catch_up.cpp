@@ -1,7 +1,5 @@
 #include "replicated_log/raft/extensions/catch_up.hpp"
 
-#include <algorithm>
-
 #include "support/base/ensure.hpp"
 
 namespace quorate::raft {

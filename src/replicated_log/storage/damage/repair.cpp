@@ -5,9 +5,7 @@
 
 #include "replicated_log/storage/damage/verify.hpp"
 #include "replicated_log/storage/directory/set_aside.hpp"
-#include "replicated_log/storage/log/wal.hpp"
 #include "replicated_log/storage/opening/explain.hpp"
-#include "replicated_log/storage/segment/segment.hpp"
 #include "replicated_log/storage/whole_file.hpp"
 
 namespace quorate::storage {

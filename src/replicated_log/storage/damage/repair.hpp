@@ -4,7 +4,6 @@
 // finds out whether a server without peers has to give up entries.
 
 #include <string>
-#include <vector>
 
 #include "replicated_log/storage/directory/data_directory.hpp"
 #include "replicated_log/storage/opening/inspect.hpp"

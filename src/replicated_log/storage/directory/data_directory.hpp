@@ -4,13 +4,11 @@
 // (docs/internals/formats/data-directory.md). The main files are quorate.lock, identity, log/<sequence>.log, and
 // snapshots/<index>.snapshot with its attachments.
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "replicated_log/formats/entry/content_format.hpp"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 
 namespace quorate::storage {
@@ -103,11 +104,7 @@ std::uint64_t Retention::largest_bytes() const {
 }
 
 std::uint64_t Retention::closed_bytes() const {
-  std::uint64_t bytes = 0;
-  for (const Segment& segment : closed_) {
-    bytes += segment.file_bytes;
-  }
-  return bytes;
+  return total_of<std::uint64_t>(closed_, &Segment::file_bytes);
 }
 
 std::uint64_t Retention::disk_bytes() const {

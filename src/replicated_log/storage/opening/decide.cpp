@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <type_traits>
-#include <utility>
 
 #include "replicated_log/storage/opening/decision_table.hpp"
 #include "support/base/ensure.hpp"

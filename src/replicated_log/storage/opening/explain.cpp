@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "replicated_log/storage/directory/divergence_files.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
-#include "support/base/text.hpp"
 
 namespace quorate::storage {
 
@@ -113,14 +113,10 @@ std::string explain_damaged(const std::string& path, const Inspection& inspectio
 }
 
 std::string explain_other_voters(const std::string& path, const Members& members) {
-  std::string others;
-  for (const NodeId voter : members.other_voters) {
-    append_item(others, std::to_string(raw(voter)));
-  }
   return fmt::format(
       "the data in {} belongs to a cluster in which server {} is also a voter, but the configuration is standalone: "
       "add the server lines of all members. If the others are gone for good, quorate doctor may advise quorate rescue",
-      path, others);
+      path, list_ids(members.other_voters));
 }
 
 Notice as_warning(std::string text) {

@@ -1,8 +1,6 @@
 #include "replicated_log/storage/opening/log_cut.hpp"
 
 #include <algorithm>
-#include <span>
-#include <utility>
 #include <vector>
 
 #include "replicated_log/formats/entry/batch.hpp"

@@ -6,7 +6,6 @@
 #include <iterator>
 #include <optional>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "replicated_log/storage/disk_error.hpp"

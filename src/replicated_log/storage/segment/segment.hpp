@@ -2,14 +2,12 @@
 
 // Names, preallocates and begins the log's segment files, and encodes records for them.
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
-#include <string_view>
 
 #include "replicated_log/formats/disk/log_format.hpp"
 #include "replicated_log/raft/common/types.hpp"

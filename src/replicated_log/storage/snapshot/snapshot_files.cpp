@@ -8,6 +8,7 @@
 #include "replicated_log/storage/posix_disk.hpp"
 #include "replicated_log/storage/snapshot/install.hpp"
 #include "replicated_log/storage/snapshot/snapshots.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 #include "support/base/text.hpp"
 
@@ -440,11 +441,7 @@ Result<std::vector<SnapshotFile>> list_files(DataDirectory& directory, const std
 }  // namespace
 
 std::uint64_t bytes_of(const std::vector<SnapshotFile>& snapshots) {
-  std::uint64_t sum = 0;
-  for (const SnapshotFile& file : snapshots) {
-    sum += file.bytes;
-  }
-  return sum;
+  return total_of<std::uint64_t>(snapshots, &SnapshotFile::bytes);
 }
 
 Result<std::vector<SnapshotFile>> list_snapshots(DataDirectory& directory) {

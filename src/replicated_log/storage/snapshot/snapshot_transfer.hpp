@@ -76,8 +76,6 @@ class SnapshotReceiver {
  public:
   // Keeps a reference to `directory`.
   explicit SnapshotReceiver(DataDirectory& directory);
-  SnapshotReceiver(const SnapshotReceiver&) = delete;
-  SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
   ~SnapshotReceiver();
 
   // Stores a chunk, and returns the number of bytes received so far. A chunk at offset 0 begins a new transfer.

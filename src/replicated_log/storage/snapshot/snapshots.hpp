@@ -16,7 +16,6 @@
 
 #include "replicated_log/formats/disk/snapshot_format.hpp"
 #include "replicated_log/formats/entry/content_format.hpp"
-#include "replicated_log/raft/common/types.hpp"
 #include "replicated_log/storage/directory/data_directory.hpp"
 #include "support/base/executor.hpp"
 #include "support/base/result.hpp"

@@ -6,6 +6,7 @@
 
 #include "simulation/lab/built_in.hpp"
 #include "simulation/lab/protocols.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 
 namespace quorate::lab {
@@ -152,24 +153,19 @@ class ChallengeReader {
 
 const std::vector<Challenge>& challenges() {
   static const std::vector<Challenge> all = [] {
-    std::vector<Challenge> read;
-    for (const BuiltInFile& file : built_in_challenge_files()) {
-      read.push_back(ChallengeReader(file).read());
-    }
-    return read;
+    return vector_of(built_in_challenge_files(), [](const BuiltInFile& file) { return ChallengeReader(file).read(); });
   }();
   return all;
 }
 
 Result<const Challenge*> find_challenge(std::string_view name) {
-  Words names;
   for (const Challenge& challenge : challenges()) {
     if (challenge.name == name) {
       return &challenge;
     }
-    names.push_back(challenge.name);
   }
-  return invalid(fmt::format("there is no challenge '{}'. The challenges are: {}", name, join(names, 0, ", ")));
+  return invalid(
+      fmt::format("there is no challenge '{}'. The challenges are: {}", name, list_of(challenges(), &Challenge::name)));
 }
 
 }  // namespace quorate::lab

@@ -1,7 +1,6 @@
 #include "simulation/lab/framework/expectation.hpp"
 
 #include <algorithm>
-#include <optional>
 
 #include "simulation/lab/framework/commands.hpp"
 

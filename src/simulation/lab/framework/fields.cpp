@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "simulation/lab/framework/words.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/json_writer.hpp"
-#include "support/base/text.hpp"
 
 namespace quorate::lab {
 
@@ -76,11 +76,12 @@ std::string Fields::json() const {
 }
 
 std::string Fields::text() const {
-  std::string line;
-  for (const Field& field : fields_) {
-    append_item(line, fmt::format("{}={}", field.key, field.shown.empty() ? field.text : field.shown), " ");
-  }
-  return line;
+  return list_of(
+      fields_,
+      [](const Field& field) {
+        return fmt::format("{}={}", field.key, field.shown.empty() ? field.text : field.shown);
+      },
+      " ");
 }
 
 }  // namespace quorate::lab

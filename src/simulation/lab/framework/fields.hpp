@@ -4,7 +4,6 @@
 // and as `key=value` in stories, and scenarios compare their expectations with the second form.
 
 #include <concepts>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <fmt/ranges.h>
 
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
-#include "support/base/text.hpp"
 
 namespace quorate::lab {
 namespace {
@@ -24,10 +24,7 @@ bool is_allowed(const Parameter& parameter, const std::string& value) {
 
 template <class Item>
 std::string names_in(const std::vector<Item>& items) {
-  std::string names;
-  for (const Item& item : items) {
-    append_item(names, item.name);
-  }
+  const std::string names = list_of(items, &Item::name);
   return names.empty() ? "none" : names;
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "support/base/collect.hpp"
+
 namespace quorate::lab {
 namespace {
 
@@ -59,12 +61,8 @@ std::vector<Named> unchecked_invariants(const Simulation& simulation) {
 }
 
 std::vector<Fields> unchecked_fields(const std::vector<Named>& unchecked) {
-  std::vector<Fields> objects;
-  objects.reserve(unchecked.size());
-  for (const Named& one : unchecked) {
-    objects.push_back(Fields().add("invariant", one.name).add("why", one.summary));
-  }
-  return objects;
+  return vector_of(unchecked,
+                   [](const Named& one) { return Fields().add("invariant", one.name).add("why", one.summary); });
 }
 
 }  // namespace quorate::lab

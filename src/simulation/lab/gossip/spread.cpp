@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "simulation/lab/framework/session.hpp"
+#include "support/base/collect.hpp"
 
 namespace quorate::lab::gossip {
 namespace {
@@ -12,11 +13,7 @@ constexpr Time measured_period = ms(200);
 constexpr unsigned measured_periods_max = 1000;
 
 std::uint64_t total_runs(const Spread& spread) {
-  std::uint64_t total = 0;
-  for (const auto& [rounds, runs] : spread.runs) {
-    total += runs;
-  }
-  return total;
+  return total_of<std::uint64_t>(spread.runs, [](const auto& each) { return each.second; });
 }
 
 // Returns the periods that the write took.

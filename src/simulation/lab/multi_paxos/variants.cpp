@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "simulation/lab/multi_paxos/server.hpp"
+#include "support/base/collect.hpp"
 
 namespace quorate::lab::multi_paxos {
 namespace {
@@ -179,12 +180,8 @@ constexpr auto wrong_servers = std::to_array<WrongServer>({
 }  // namespace
 
 std::vector<Named> variants() {
-  std::vector<Named> all;
-  all.reserve(wrong_servers.size());
-  for (const WrongServer& wrong : wrong_servers) {
-    all.push_back({std::string(wrong.name), std::string(wrong.summary)});
-  }
-  return all;
+  return vector_of(wrong_servers,
+                   [](const WrongServer& wrong) { return Named{std::string(wrong.name), std::string(wrong.summary)}; });
 }
 
 std::unique_ptr<Server> make_server(std::string_view variant, World& world, Id id, const Options& options, Disk& disk,

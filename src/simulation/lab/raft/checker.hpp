@@ -3,7 +3,6 @@
 // Raft's safety properties (figure 3 of the paper), checked from outside: on the servers' logs, on the messages that
 // they send, on their disks after a crash, and on the answers that clients get.
 
-#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>

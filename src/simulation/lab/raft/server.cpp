@@ -9,7 +9,7 @@
 #include "replicated_log/raft/testing/cluster.hpp"
 #include "simulation/lab/raft/messages.hpp"
 #include "simulation/lab/raft/refusals.hpp"
-#include "support/base/text.hpp"
+#include "support/base/collect.hpp"
 
 namespace quorate::lab::raft_lab {
 namespace {
@@ -39,10 +39,7 @@ std::vector<Id> members_in(raft::MemberRole role, const raft::Configuration& con
 
 // "1,2,3", or "1,2,3+3,4,5" in joint consensus: the old voters and the new ones.
 std::string voters_of(const raft::Configuration& configuration) {
-  std::string old_voters;
-  for (const NodeId id : configuration.outgoing) {
-    append_item(old_voters, std::to_string(raw(id)), ",");
-  }
+  const std::string old_voters = list_ids(configuration.outgoing, ",");
   return fmt::format("{}{}{}", old_voters, old_voters.empty() ? "" : "+",
                      fmt::join(members_in(raft::MemberRole::voter, configuration), ","));
 }

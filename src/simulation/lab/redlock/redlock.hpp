@@ -5,7 +5,6 @@
 // one.
 
 #include <map>
-#include <optional>
 #include <set>
 #include <variant>
 

@@ -1,8 +1,6 @@
 #pragma once
 
-#include <cstddef>
 #include <map>
-#include <string>
 #include <string_view>
 
 #include "simulation/lab/zab/peer.hpp"

@@ -8,7 +8,6 @@
 #include <optional>
 
 #include "replicated_log/raft/common/types.hpp"
-#include "replicated_log/raft/core.hpp"
 #include "simulation/sim/checkers/log_model.hpp"
 #include "support/base/ids.hpp"
 

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <variant>
 
+#include "support/base/collect.hpp"
+
 namespace quorate::sim {
 namespace {
 
@@ -23,10 +25,8 @@ std::string raft_message_fields(const raft::Message& message) {
     return fmt::format(R"(,"granted":{})", vote->is_granted);
   }
   if (const auto* append = std::get_if<raft::AppendRequest>(&message)) {
-    std::string terms;
-    for (const raft::Entry& entry : append->entries) {
-      terms += (terms.empty() ? "" : ",") + std::to_string(raw(entry.term));
-    }
+    const std::string terms =
+        list_of(append->entries, [](const raft::Entry& entry) { return std::to_string(raw(entry.term)); }, ",");
     return fmt::format(R"(,"prev_index":{},"prev_term":{},"commit":{},"entries":[{}])", raw(append->previous.index),
                        raw(append->previous.term), raw(append->commit), terms);
   }

@@ -4,10 +4,7 @@
 // production host::Member, with the production startup code, disk classes and peer layer. This class is the member's
 // environment, and a subclass supplies its application.
 
-#include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,10 +17,8 @@
 #include "replicated_log/host/startup/open_data.hpp"
 #include "replicated_log/node/node.hpp"
 #include "replicated_log/raft/core.hpp"
-#include "replicated_log/storage/directory/data_directory.hpp"
 #include "simulation/sim/checkers/conduct.hpp"
 #include "simulation/sim/cluster/deployment.hpp"
-#include "simulation/sim/cluster/network.hpp"
 #include "simulation/sim/cluster/surroundings.hpp"
 #include "simulation/sim/cluster/transport.hpp"
 #include "simulation/sim/cluster/waiting_start.hpp"
@@ -56,8 +51,6 @@ class Server : private host::DiskEnvironment,
   Server(NodeId id, const Surroundings& around, raft::Configuration& founding, bool is_founder, std::uint64_t seed);
 
   ~Server() override;
-  Server(const Server&) = delete;
-  Server& operator=(const Server&) = delete;
 
   // ---- Starting and stopping.
   // Passes the list of all machines, including this one, in the order of their ids. Call it before the first start.
@@ -368,5 +361,17 @@ class Server : private host::DiskEnvironment,
   Conduct conduct_;
   Counters counters_;
 };
+
+// Returns the leader with the highest term, or null if there is none. `servers` holds pointers of any kind.
+[[nodiscard]] Server* leader_among(const auto& servers) {
+  Server* best = nullptr;
+  for (const auto& server : servers) {
+    const bool leads = server->is_serving() && server->core().role() == raft::Role::leader;
+    if (leads && (best == nullptr || server->core().term() > best->core().term())) {
+      best = &*server;
+    }
+  }
+  return best;
+}
 
 }  // namespace quorate::sim

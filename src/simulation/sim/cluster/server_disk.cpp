@@ -12,7 +12,6 @@
 #include "replicated_log/host/startup/cluster_record.hpp"
 #include "replicated_log/raft/describe.hpp"
 #include "simulation/sim/cluster/machine_start.hpp"
-#include "simulation/sim/cluster/place.hpp"
 #include "simulation/sim/cluster/reloaded_file.hpp"
 #include "simulation/sim/cluster/server_process.hpp"
 #include "simulation/sim/cluster/start_forecast.hpp"

@@ -3,7 +3,6 @@
 // The application that the simulated servers run, with its clients and its checks. It may be the registers, the whole
 // replica with clients that speak ZooKeeper's protocol, or the state machine of a user of quorate::rsm.
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>

@@ -5,7 +5,6 @@
 #include <set>
 
 #include "replicated_log/formats/entry/content_format.hpp"
-#include "replicated_log/raft/common/types.hpp"
 #include "replicated_log/storage/directory/data_directory.hpp"
 #include "simulation/sim/kernel/disk.hpp"
 

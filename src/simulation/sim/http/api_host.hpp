@@ -24,8 +24,6 @@ class ApiHost final : private http_api::Host, private http_api::MainLoop, privat
  public:
   ApiHost(const Surroundings& around, ReplicaServer& server, Prng prng);
   ~ApiHost() override;
-  ApiHost(const ApiHost&) = delete;
-  ApiHost& operator=(const ApiHost&) = delete;
 
   // Passes a POST of a caller with a login to the API. If the process is down or ends first, `responder` is dropped.
   void answer(std::string_view route, const std::string& body, const net::http::Responder& responder);

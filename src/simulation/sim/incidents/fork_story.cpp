@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "support/base/collect.hpp"
+
 namespace quorate::sim::incidents {
 
 void ForkStory::run(ObedientOperator& person) {
@@ -40,11 +42,8 @@ bool ForkStory::fork() {
     return false;
   }
   oracle_.restrictions().demand_commands();
-  std::vector<Disk> images;
-  images.reserve(site_.machines.size());
-  for (const Machine& machine : site_.machines) {
-    images.push_back(machine.disk.durable_copy());
-  }
+  std::vector<Disk> images =
+      vector_of(site_.machines, [](const Machine& machine) { return machine.disk.durable_copy(); });
   if (site_.prng.chance(1, 2)) {
     restart_all();  // The reverted servers will use this term again.
   }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "support/base/collect.hpp"
+
 namespace quorate::sim::incidents {
 
 bool IncidentMaker::make() {
@@ -19,11 +21,8 @@ bool IncidentMaker::make() {
   }
   site_.run(1000);
   best_ = backed_up_;
-  std::vector<std::size_t> shown;
-  shown.reserve(members_.size());
-  for (Machine& machine : site_.machines) {
-    shown.push_back(strike(machine, fate_of(machine)));
-  }
+  std::vector<std::size_t> shown =
+      vector_of(site_.machines, [&](Machine& machine) { return strike(machine, fate_of(machine)); });
   oracle_.begin(best_, std::move(shown));
   return true;
 }

@@ -3,7 +3,6 @@
 // IncidentMaker runs a healthy cluster through writes, a backup and further writes, and then gives each member its
 // fate.
 
-#include <optional>
 #include <vector>
 
 #include "simulation/sim/incidents/oracle.hpp"

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "replicated_log/formats/entry/configuration.hpp"
-#include "replicated_log/host/peers/peer_service.hpp"
 #include "zookeeper/replica/front/auth/digest.hpp"
 
 namespace quorate::sim::incidents {
@@ -44,11 +43,7 @@ replica::Restored restored_from(node::StoredLog stored, tree::Tree tree) {
     tree = tree::Tree(0);
   }
   stored.log.time = tree.last_time();
-  return {.log = std::move(stored.log),
-          .tree = std::move(tree),
-          .header = std::move(stored.header),
-          .is_forming = stored.is_forming,
-          .lineage = std::move(stored.lineage)};
+  return replica::Restored::of(std::move(stored), std::move(tree));
 }
 
 MemberProcess::MemberProcess(const Surroundings& around, const Clock& clock, const host::PeerOptions& options,

@@ -4,13 +4,11 @@
 // writes were acknowledged, which of them each disk was left with, and the bytes on all disks, including those that are
 // not mounted.
 
-#include <map>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "simulation/sim/incidents/client.hpp"
 #include "simulation/sim/incidents/held_locks.hpp"
 #include "simulation/sim/incidents/restrictions.hpp"
 

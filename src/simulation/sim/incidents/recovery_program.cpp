@@ -7,7 +7,7 @@
 #include "simulation/sim/incidents/incident_maker.hpp"
 #include "simulation/sim/incidents/obedient_operator.hpp"
 #include "simulation/sim/plan/quorum_scenarios.hpp"
-#include "support/base/text.hpp"
+#include "support/base/collect.hpp"
 
 namespace quorate::sim {
 
@@ -67,10 +67,8 @@ std::string describe_incident(const Incident& incident) {
   if (incident.story != Story::fates) {
     return incident.story == Story::fork ? "a fork" : "a harmless lag";
   }
-  std::string text;
-  for (const Fate fate : incident.fates) {
-    append_item(text, fate_names.at(std::to_underlying(fate)));
-  }
+  const std::string text =
+      list_of(incident.fates, [&](const Fate fate) { return fate_names.at(std::to_underlying(fate)); });
   return text + (incident.fates.size() > incident.voters ? " (observer)" : "") +
          (incident.is_guarded ? "; db.autocreate=false" : "") +
          (incident.groups.empty() ? "" : "; " + formats::describe_groups(incident.groups));

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
-#include <utility>
-#include <vector>
 
 #include "simulation/sim/journal/history_actor.hpp"
 #include "simulation/sim/journal/subtree_roles.hpp"

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "replicated_log/node/members/restart_check.hpp"
 #include "simulation/sim/checkers/judges.hpp"
 #include "simulation/sim/cluster/place.hpp"
 #include "simulation/sim/nemesis/strangers.hpp"

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <functional>
 #include <utility>
-#include <variant>
 
 #include "replicated_log/storage/directory/founding_file.hpp"
 #include "replicated_log/storage/opening/inspect.hpp"

@@ -46,17 +46,6 @@ void Nemesis::begin(const std::vector<Fault>& faults) {
   supervise();
 }
 
-Server* Nemesis::leader() const {
-  Server* best = nullptr;
-  for (const auto& server : servers_) {
-    const bool leads = server->is_serving() && server->core().role() == raft::Role::leader;
-    if (leads && (best == nullptr || server->core().term() > best->core().term())) {
-      best = server.get();
-    }
-  }
-  return best;
-}
-
 Server* Nemesis::find(NodeId id) const {
   const auto at = std::ranges::find(servers_, id, [](const auto& server) { return server->id(); });
   return at == servers_.end() ? nullptr : at->get();

@@ -55,8 +55,7 @@ class Nemesis {
   [[nodiscard]] bool awaits_operator() const { return awaits_operator_; }
   // Returns whether a majority was rolled back and has lost committed entries (F-706). Such a run tests R-907.
   [[nodiscard]] bool has_relapsed() const { return has_relapsed_; }
-  // Returns the leader with the highest term, or null if there is none.
-  [[nodiscard]] Server* leader() const;
+  [[nodiscard]] Server* leader() const { return leader_among(servers_); }
   [[nodiscard]] const std::vector<std::uint64_t>& counts() const { return counts_; }
 
  private:

@@ -6,6 +6,7 @@
 #include "simulation/sim/checkers/majority.hpp"
 #include "simulation/sim/nemesis/nemesis.hpp"
 #include "simulation/sim/plan/quorum_scenarios.hpp"
+#include "support/base/collect.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -13,10 +14,6 @@ namespace {
 constexpr std::int64_t patience_us = 5'000'000;  // How long an Ambush waits to be triggered.
 constexpr std::int64_t insist_us = 500;          // The interval between two requests for a change.
 constexpr std::size_t voters_left = 3;
-
-bool contains(const std::vector<NodeId>& ids, NodeId id) {
-  return std::ranges::find(ids, id) != ids.end();
-}
 
 // Returns a minimal majority of the new voters, always with the leader. Joining voters are preferred to old ones.
 std::vector<NodeId> new_side(const raft::Configuration& newest, NodeId leader) {
@@ -28,11 +25,11 @@ std::vector<NodeId> new_side(const raft::Configuration& newest, NodeId leader) {
   }
   const std::size_t majority = side.size() / 2 + 1;
   std::ranges::sort(side, {}, [&](NodeId id) {
-    const int rank = id == leader ? 0 : contains(newest.outgoing, id) ? 2 : 1;
+    const int rank = id == leader ? 0 : has_element(newest.outgoing, id) ? 2 : 1;
     return std::pair(rank, id);
   });
   side.resize(majority);
-  if (!contains(side, leader)) {
+  if (!has_element(side, leader)) {
     side.push_back(leader);
   }
   return side;
@@ -136,7 +133,7 @@ void Nemesis::spring(const Fault& fault, Server& leading) {
       down(leading, false, fault.for_us);
       break;
     default:  // Cut a majority of the new voters, with the leader, off from the rest.
-      (void)cut_for(fault, [side](NodeId from, NodeId to) { return contains(side, from) != contains(side, to); });
+      (void)cut_for(fault, [side](NodeId from, NodeId to) { return has_element(side, from) != has_element(side, to); });
       break;
   }
 }

@@ -1,7 +1,6 @@
 // The actions of operators: changing the membership, restarting servers, replacing disks and healing all faults.
 
 #include <algorithm>
-#include <utility>
 
 #include "simulation/sim/checkers/majority.hpp"
 #include "simulation/sim/cluster/place.hpp"

@@ -2,7 +2,6 @@
 
 // Simulated processes that wrongly use the id of one of the cluster's servers.
 
-#include <memory>
 #include <optional>
 #include <vector>
 

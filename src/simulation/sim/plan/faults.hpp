@@ -12,7 +12,6 @@
 
 #include "simulation/sim/plan/knobs.hpp"
 #include "support/base/ids.hpp"
-#include "support/base/prng.hpp"
 
 namespace quorate::sim {
 

@@ -1,7 +1,6 @@
 #include "simulation/sim/plan/restores.hpp"
 
 #include <cstdint>
-#include <vector>
 
 #include "support/base/prng.hpp"
 

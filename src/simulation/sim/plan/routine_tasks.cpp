@@ -1,7 +1,6 @@
 #include "simulation/sim/plan/routine_tasks.hpp"
 
 #include <array>
-#include <cstddef>
 #include <cstdint>
 #include <vector>
 

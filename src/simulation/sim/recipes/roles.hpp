@@ -10,7 +10,6 @@
 
 #include "simulation/sim/recipes/client_driver.hpp"
 #include "simulation/sim/recipes/recipe_checker.hpp"
-#include "zookeeper/client/session.hpp"
 
 namespace quorate::sim {
 

@@ -3,7 +3,6 @@
 // A machine that serves registers.
 
 #include <cstdint>
-#include <memory>
 
 #include "simulation/sim/cluster/server.hpp"
 #include "simulation/sim/registers/registers.hpp"

@@ -4,8 +4,6 @@
 #include <array>
 #include <cstring>
 #include <type_traits>
-#include <utility>
-#include <variant>
 
 #include "replicated_log/formats/disk/snapshot_format.hpp"
 #include "support/base/checksum.hpp"

@@ -5,14 +5,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "replicated_log/formats/entry/content_format.hpp"
 #include "replicated_log/node/application.hpp"
-#include "replicated_log/raft/common/entry.hpp"
 #include "support/base/bytes.hpp"
 #include "support/base/ids.hpp"
 #include "support/base/result.hpp"

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
-#include <span>
 #include <utility>
-#include <variant>
 
 #include "support/base/ensure.hpp"
 

@@ -7,8 +7,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <optional>
-#include <vector>
 
 #include "simulation/sim/cluster/server.hpp"
 #include "simulation/sim/cluster/surroundings.hpp"

@@ -39,17 +39,6 @@ void Fleet::supervise() {
   around_.scheduler.after(interval_us, [this] { supervise(); });
 }
 
-Server* Fleet::leader() const {
-  Server* best = nullptr;
-  for (Server* const server : servers_) {
-    const bool leads = server->is_serving() && server->core().role() == raft::Role::leader;
-    if (leads && (best == nullptr || server->core().term() > best->core().term())) {
-      best = server;
-    }
-  }
-  return best;
-}
-
 Fleet::Ids Fleet::ids_of(const MachineSet& set) const {
   Ids ids;
   for (const Server* const server : servers_) {

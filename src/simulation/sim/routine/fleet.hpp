@@ -9,7 +9,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -45,8 +44,7 @@ class Fleet {
 
   [[nodiscard]] const Surroundings& around() const { return around_; }
   [[nodiscard]] Server& at(NodeId id) const { return *servers_[raw(id) - 1]; }
-  // Returns the leader with the highest term, or null if there is none.
-  [[nodiscard]] Server* leader() const;
+  [[nodiscard]] Server* leader() const { return leader_among(servers_); }
   [[nodiscard]] Ids all() const { return ids_of(MachineSet::first(static_cast<unsigned>(servers_.size()))); }
   [[nodiscard]] Ids ids_of(const MachineSet& set) const;
   // Returns the machines in a random order. In two of three calls, the leader comes first or last.

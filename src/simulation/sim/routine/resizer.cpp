@@ -1,12 +1,10 @@
 #include "simulation/sim/routine/resizer.hpp"
 
-#include <algorithm>
 #include <fmt/format.h>
 #include <string>
 #include <vector>
 
 #include "replicated_log/raft/common/quorum.hpp"
-#include "simulation/sim/cluster/place.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -3,8 +3,6 @@
 // Changes the members in the ways that docs/membership.md describes: by edited files and restarts, by reloaded server
 // lines, and by reconfig. Steps that the manual allows in any order are taken in a random order.
 
-#include <optional>
-
 #include "simulation/sim/routine/fleet.hpp"
 #include "simulation/sim/routine/operator_session.hpp"
 #include "simulation/sim/routine/routine_checker.hpp"

@@ -3,7 +3,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <span>
-#include <string_view>
 
 #include "simulation/sim/search/explore.hpp"
 

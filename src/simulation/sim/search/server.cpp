@@ -11,6 +11,7 @@
 
 #include "replicated_log/formats/entry/configuration.hpp"
 #include "support/base/checksum.hpp"
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 
 namespace quorate::sim::search {
@@ -36,11 +37,8 @@ raft::Config config_of(NodeId self, const ServerSettings& settings) {
 }
 
 std::vector<raft::Member> members_of(const std::vector<NodeId>& voters, const std::vector<NodeId>& observers = {}) {
-  std::vector<raft::Member> members;
-  members.reserve(voters.size());
-  for (const NodeId id : voters) {
-    members.push_back(raft::Member{.id = id, .incarnation_low = 1});
-  }
+  std::vector<raft::Member> members =
+      vector_of(voters, [](const NodeId id) { return raft::Member{.id = id, .incarnation_low = 1}; });
   for (const NodeId id : observers) {
     const auto place = std::ranges::lower_bound(members, id, {}, &raft::Member::id);
     members.insert(place, raft::Member{.id = id, .incarnation_low = 1})->role = raft::MemberRole::learner;

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <fmt/format.h>
-#include <string_view>
 #include <utility>
 
 #include "simulation/sim/zookeeper/user_requests.hpp"

@@ -5,7 +5,6 @@
 // encoders are not reused, so that a bug in them shows up as a mismatch.
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>

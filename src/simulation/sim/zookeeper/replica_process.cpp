@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <fmt/format.h>
-#include <ranges>
 #include <utility>
 
 #include "simulation/sim/zookeeper/user_requests.hpp"
@@ -39,11 +38,7 @@ replica::Restored ReplicaProcess::with_loaded_tree(node::StoredLog stored) {
   if (raw(stored.log.snapshot.index) == 0) {
     loaded_ = tree::Tree(0);  // No snapshot is in use, so discard whatever was loaded from a damaged one.
   }
-  return {.log = std::move(stored.log),
-          .tree = std::move(loaded_),
-          .header = std::move(stored.header),
-          .is_forming = stored.is_forming,
-          .lineage = std::move(stored.lineage)};
+  return replica::Restored::of(std::move(stored), std::move(loaded_));
 }
 
 Result<void> ReplicaProcess::rescue(node::StoredLog stored, const node::NewCluster& cluster,

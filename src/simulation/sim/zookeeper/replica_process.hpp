@@ -6,11 +6,8 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <memory>
 #include <optional>
-#include <span>
 #include <utility>
-#include <vector>
 
 #include "simulation/sim/cluster/server.hpp"
 #include "simulation/sim/cluster/surroundings.hpp"

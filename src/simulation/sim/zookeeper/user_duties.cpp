@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <fmt/format.h>
 #include <string>
-#include <utility>
 
 #include "replicated_log/formats/quorum_groups.hpp"
 #include "replicated_log/node/common/server_list.hpp"

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "support/base/collect.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/wire/zookeeper/jute.hpp"
 #include "zookeeper/wire/zookeeper/replies.hpp"
@@ -192,11 +193,10 @@ void Witness::judge_write(const Call& call, const UserReply& reply) {
     return;
   }
   const wire::ReplyHeader header{.xid = call.xid, .zxid = reply.zxid, .status = written->status};
-  std::vector<tree::OperationResult> results;
-  results.reserve(written->results.size());
-  for (const tree::testing::ModelResult& each : written->results) {
-    results.push_back({.status = each.status, .path = each.path, .stat = each.stat});
-  }
+  const std::vector<tree::OperationResult> results =
+      vector_of(written->results, [](const tree::testing::ModelResult& each) {
+        return tree::OperationResult{.status = each.status, .path = each.path, .stat = each.stat};
+      });
   std::string expected;
   if (written->status != Status::ok || call.opcode == Opcode::close_session) {
     wire::encode_header_only(expected, header);

@@ -5,7 +5,6 @@
 // produce its event (I-201 to I-210, I-302, I-502).
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,7 +15,6 @@
 #include "simulation/sim/zookeeper/user_requests.hpp"
 #include "support/base/bytes.hpp"
 #include "support/base/ids.hpp"
-#include "zookeeper/tree/watches/watch_table.hpp"
 #include "zookeeper/wire/zookeeper/opcodes.hpp"
 
 namespace quorate::sim {

@@ -197,7 +197,6 @@ void Connection::hand_over(RequestParser& parser) {
     return;
   }
   request.peer_host = peer_host_;
-  request.is_secure = stream_.is_encrypted();
   request.client_subject = client_subject_;
   request.client_chain = client_chain_;
   wants_interim_answers_ = request.header("prefer") == "processing";

@@ -28,7 +28,6 @@ struct Request {
   std::vector<Field> headers;  // Names are in lower case.
   std::string body;            // Complete; see Limits::body_bytes_max.
   std::string peer_host;       // The client's IP address.
-  bool is_secure = false;      // It arrived over TLS.
   std::string client_subject;  // The subject of the verified client certificate, if there is one.
   std::vector<std::string> client_chain = {};  // That certificate, and the others that the client sent, in DER.
 

@@ -21,8 +21,6 @@ class RequestParser {
 
   explicit RequestParser(const Limits& limits);
   ~RequestParser();
-  RequestParser(const RequestParser&) = delete;
-  RequestParser& operator=(const RequestParser&) = delete;
 
   // Erases what it has parsed from the front of `input`. It may be called again only after `incomplete`.
   Progress parse(std::string& input);

@@ -22,8 +22,6 @@ class Service {
 
   explicit Service(const Limits& limits = {}, Complaint complaint = {});
   ~Service();
-  Service(const Service&) = delete;
-  Service& operator=(const Service&) = delete;
 
   // These two are called before run() or on the service's thread. `listener` must be listening.
   Result<void> serve(Listener listener, Port port);

@@ -7,6 +7,7 @@
 #include <openssl/x509v3.h>
 #include <vector>
 
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 #include "support/base/text.hpp"
 #include "support/net/tls/subject.hpp"
@@ -40,11 +41,8 @@ ChainFacts facts_of_chain(std::span<const std::string> chain) {
 }
 
 std::vector<std::string> trusted_subjects(const Context& context) {
-  std::vector<std::string> subjects;
-  for (const CertificatePtr& each : context.trust().certificates()) {
-    subjects.push_back(java_name_of(::X509_get_subject_name(each.get())));
-  }
-  return subjects;
+  return vector_of(context.trust().certificates(),
+                   [](const CertificatePtr& each) { return java_name_of(::X509_get_subject_name(each.get())); });
 }
 
 bool trusts_client(const Context& context, std::span<const std::string> chain) {

@@ -57,8 +57,6 @@ class Context {
  public:
   // Errors say which part of the options is unusable and never contain key material.
   static Result<std::shared_ptr<const Context>> create(const Options& options);
-  Context(const Context&) = delete;
-  Context& operator=(const Context&) = delete;
   ~Context();
 
   // The earliest expiry of a certificate in key_pem or trust_pem, in seconds since 1970, or nullopt if there is none.

@@ -4,6 +4,8 @@
 #include <openssl/ssl.h>
 #include <utility>
 
+#include "support/base/collect.hpp"
+
 namespace quorate::net::tls {
 
 namespace {
@@ -103,11 +105,8 @@ unsigned KeyManager::rank(const Entry& entry, const SSL* ssl) {
 }
 
 void KeyManager::choose(SSL* ssl) const {
-  std::vector<unsigned> ranks;
-  ranks.reserve(entries_.size());
-  for (const Entry& entry : entries_) {
-    ranks.push_back(entries_.size() == 1 ? 0 : rank(entry, ssl));
-  }
+  std::vector<unsigned> ranks =
+      vector_of(entries_, [&](const Entry& entry) { return entries_.size() == 1 ? 0 : rank(entry, ssl); });
   const unsigned best = ranks.empty() ? 0 : std::ranges::max(ranks);
   for (std::size_t at = 0; at < entries_.size(); ++at) {
     if (ranks[at] == best) {

@@ -241,11 +241,7 @@ JsonWriter leader_changes_json(const Survey& survey, std::size_t limit) {
     server_field(json, "leader", change.leader);
     server_field(json, "previous_leader", change.previous);
     time_field(json, "time_ms", change.cause == LeaderCause::unknown ? 0 : change.time_ms);
-    if (change.previous == NodeId{}) {
-      json.field("leaderless_ms", nullptr);
-    } else {
-      json.field("leaderless_ms", change.leaderless_ms);
-    }
+    json.field("leaderless_ms", change.previous != NodeId{} ? std::optional(change.leaderless_ms) : std::nullopt);
     json.field("cause", name_of(change.cause));
     json.field("reason", explain(change));
     json.end();

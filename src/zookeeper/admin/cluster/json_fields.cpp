@@ -1,5 +1,7 @@
 #include "zookeeper/admin/cluster/json_fields.hpp"
 
+#include <optional>
+
 #include "support/base/text.hpp"
 
 namespace quorate::admin {
@@ -9,11 +11,7 @@ void server_field(JsonWriter& json, std::string_view name, NodeId server) {
 }
 
 void time_field(JsonWriter& json, std::string_view name, std::uint64_t time_ms) {
-  if (time_ms == 0) {
-    json.field(name, nullptr);
-  } else {
-    json.field(name, time_ms);
-  }
+  json.field(name, time_ms != 0 ? std::optional(time_ms) : std::nullopt);
 }
 
 void survey_fields(JsonWriter& json, const Survey& survey) {

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "support/base/collect.hpp"
 #include "support/base/json_writer.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/admin/cluster/hold_view.hpp"
@@ -50,11 +51,7 @@ std::pair<std::uint64_t, std::uint64_t> rank_of(const RequestCounts& counts, Tra
 template <class Map, class Counts>
 std::vector<const typename Map::value_type*> busiest_entries(const Map& sums, std::size_t rows, TrafficOrder order,
                                                              Counts counts_of) {
-  std::vector<const typename Map::value_type*> all;
-  all.reserve(sums.size());
-  for (const auto& entry : sums) {
-    all.push_back(&entry);
-  }
+  std::vector<const typename Map::value_type*> all = vector_of(sums, [](const auto& entry) { return &entry; });
   rows = std::min(all.size(), rows);
   std::ranges::partial_sort(all, all.begin() + static_cast<std::ptrdiff_t>(rows), [&](const auto* a, const auto* b) {
     const auto first = rank_of(counts_of(a->second), order);
@@ -67,11 +64,8 @@ std::vector<const typename Map::value_type*> busiest_entries(const Map& sums, st
 
 template <class Row>
 std::vector<Row> busiest_rows(const auto& sums, std::size_t rows, TrafficOrder order) {
-  std::vector<Row> busiest;
-  for (const auto* entry : busiest_entries(sums, rows, order, std::identity())) {
-    busiest.push_back({entry->first, entry->second});
-  }
-  return busiest;
+  return vector_of(busiest_entries(sums, rows, order, std::identity()),
+                   [](const auto* entry) { return Row{entry->first, entry->second}; });
 }
 
 std::vector<GroupTraffic> busiest_groups(const auto& groups, std::size_t rows, TrafficOrder order) {

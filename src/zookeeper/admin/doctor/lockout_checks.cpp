@@ -5,10 +5,8 @@
 #include <set>
 
 #include "support/base/text.hpp"
-#include "zookeeper/admin/cluster/json_fields.hpp"
 #include "zookeeper/admin/cluster/leader_history.hpp"
 #include "zookeeper/admin/doctor/checks.hpp"
-#include "zookeeper/admin/text.hpp"
 
 namespace quorate::admin {
 namespace {

@@ -5,7 +5,6 @@
 #include <map>
 #include <optional>
 #include <ranges>
-#include <utility>
 
 #include "zookeeper/admin/cluster/disk_comparison.hpp"
 #include "zookeeper/admin/cluster/leader_history.hpp"

@@ -2,7 +2,6 @@
 
 // Runs a Connection over a TCP socket. The owner's event loop decides when to read and write.
 
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>

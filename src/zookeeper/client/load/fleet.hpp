@@ -12,7 +12,6 @@
 
 #include "support/base/ids.hpp"
 #include "support/base/result.hpp"
-#include "support/net/address.hpp"
 #include "support/net/descriptor.hpp"
 #include "support/net/poller.hpp"
 #include "zookeeper/client/load/channel.hpp"

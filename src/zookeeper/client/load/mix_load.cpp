@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 #include "support/net/clock.hpp"
 #include "zookeeper/client/load/preparation.hpp"
@@ -41,11 +42,7 @@ bool lists(ByteView body, std::string_view name) {
 }  // namespace
 
 std::uint64_t LoadResult::operations() const {
-  std::uint64_t count = 0;
-  for (const Histogram& histogram : latency_us) {
-    count += histogram.count();
-  }
-  return count;
+  return total_of<std::uint64_t>(latency_us, &Histogram::count);
 }
 
 std::uint64_t LoadResult::failures() const {

@@ -3,10 +3,8 @@
 // Carries a zk::Client's calls to the I/O thread, and their results, watch events and state changes back: to the
 // waiting thread or to the callback thread.
 
-#include <cstdint>
 #include <map>
 #include <mutex>
-#include <optional>
 #include <utility>
 
 #include "zookeeper/client/io/io_loop.hpp"

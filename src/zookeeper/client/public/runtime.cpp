@@ -1,6 +1,5 @@
 #include "zookeeper/client/runtime.hpp"
 
-#include <condition_variable>
 #include <csignal>
 #include <mutex>
 #include <pthread.h>

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <ranges>
 #include <set>
-#include <string>
 #include <utility>
 
 #include "zookeeper/tree/common/path.hpp"

@@ -4,7 +4,6 @@
 #include <iterator>
 #include <map>
 #include <ranges>
-#include <string_view>
 
 #include "zookeeper/history/entries.hpp"
 

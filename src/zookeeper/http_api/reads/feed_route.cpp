@@ -1,7 +1,6 @@
 // GET changes: the change feed over HTTP.
 
 #include <algorithm>
-#include <cstddef>
 #include <fmt/format.h>
 #include <memory>
 #include <optional>

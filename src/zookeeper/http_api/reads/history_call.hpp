@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <string>
 
 #include "zookeeper/history/entry_reader.hpp"
 #include "zookeeper/http_api/reads/read_gate.hpp"

@@ -7,24 +7,15 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "support/base/text.hpp"
 #include "zookeeper/history/differences.hpp"
 #include "zookeeper/history/login_text.hpp"
+#include "zookeeper/history/tree_images.hpp"
 #include "zookeeper/http_api/routes/znode_json.hpp"
 
 namespace quorate::http_api {
 namespace {
-
-void write_entries(JsonWriter& json, const zk::Acl& entries) {
-  std::vector<tree::AclEntry> acl;
-  acl.reserve(entries.size());
-  for (const zk::AclEntry& entry : entries) {
-    acl.push_back({.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}});
-  }
-  write_acl(json, acl);
-}
 
 void write_image(JsonWriter& json, std::string_view key, const zk::ZnodeImage* image, std::size_t data_bytes_max) {
   if (image == nullptr) {
@@ -36,7 +27,7 @@ void write_image(JsonWriter& json, std::string_view key, const zk::ZnodeImage* i
              image->is_null);
   json.field("data_truncated", image->data.size() > data_bytes_max);
   json.field("data_length", image->data_length);
-  write_entries(json, image->acl);
+  write_acl(json, history::acl_views(image->acl));
   json.field("kind", zk::name_of(image->kind));
   json.field("ttl_ms", image->ttl_ms > 0 ? std::optional(image->ttl_ms) : std::nullopt);
   json.text_or_null("ephemeral_owner", image->ephemeral_owner == 0 ? "" : hex_id(image->ephemeral_owner));
@@ -128,10 +119,10 @@ void write_sides(JsonWriter& json, const zk::ZnodeImage* before, const zk::Znode
   // An empty ACL means that it is hidden from the caller.
   if (before->acl != after->acl && !before->acl.empty() && !after->acl.empty()) {
     json.key("acl_removed").begin_object();
-    write_entries(json, history::entries_missing_in(before->acl, after->acl));
+    write_acl(json, history::acl_views(history::entries_missing_in(before->acl, after->acl)));
     json.end();
     json.key("acl_added").begin_object();
-    write_entries(json, history::entries_missing_in(after->acl, before->acl));
+    write_acl(json, history::acl_views(history::entries_missing_in(after->acl, before->acl)));
     json.end();
   }
 }

@@ -1,10 +1,8 @@
 #include <memory>
 
-#include "replicated_log/node/state/clock_keeper.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/http_api/reads/lock_survey.hpp"
 #include "zookeeper/http_api/reads/read_gate.hpp"
-#include "zookeeper/http_api/routes/znode_json.hpp"
 
 namespace quorate::http_api {
 namespace {

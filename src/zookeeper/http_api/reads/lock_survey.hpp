@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <set>
@@ -44,8 +43,6 @@ class LockSurvey {
   // child whose name ends in a sequence number counts as a contender.
   LockSurvey(std::string path, Caller caller, std::size_t limit, bool is_exact);
   ~LockSurvey();
-  LockSurvey(const LockSurvey&) = delete;
-  LockSurvey& operator=(const LockSurvey&) = delete;
 
   // Returns true if the time slice has ended with work left.
   bool advance(const tree::Tree& tree, SliceTimer& timer);

@@ -2,7 +2,6 @@
 #include <memory>
 #include <utility>
 
-#include "replicated_log/node/state/clock_keeper.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/history/differences.hpp"
 #include "zookeeper/http_api/reads/read_gate.hpp"

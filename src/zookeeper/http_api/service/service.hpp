@@ -1,6 +1,5 @@
 #pragma once
 
-#include "zookeeper/http_api/reads/call_turns.hpp"
 #include "zookeeper/http_api/reads/feed_waiters.hpp"
 #include "zookeeper/http_api/reads/read_gate.hpp"
 #include "zookeeper/http_api/sessions/gateway.hpp"

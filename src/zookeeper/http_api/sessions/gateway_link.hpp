@@ -20,8 +20,6 @@ class GatewayLink : public std::enable_shared_from_this<GatewayLink> {
 
   GatewayLink(Host& host, const GatewayCall& first, OnEnd on_end);
   ~GatewayLink();
-  GatewayLink(const GatewayLink&) = delete;
-  GatewayLink& operator=(const GatewayLink&) = delete;
 
   void add(std::shared_ptr<GatewayCall> call);
   // See supersede().

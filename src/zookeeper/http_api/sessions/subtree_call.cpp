@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "support/base/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/http_api/reads/subtree_export.hpp"
 #include "zookeeper/tree/acl/acl.hpp"
@@ -45,10 +46,8 @@ zk::Result<dump::DumpImages> images_of_dump(std::string_view text, const std::st
   if (images->znodes.empty()) {
     return zk::error(zk::Code::bad_arguments, "its root is ephemeral");
   }
-  std::size_t path_bytes = 0;
-  for (const std::string& path : std::views::keys(images->znodes)) {
-    path_bytes += path.size();
-  }
+  const std::size_t path_bytes =
+      total_of<std::size_t>(std::views::keys(images->znodes), [](const std::string& path) { return path.size(); });
   if (images->znodes.size() > console_znodes_max || path_bytes > console_subtree_bytes_max) {
     return too_many();
   }

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <fmt/format.h>
-#include <system_error>
 #include <unistd.h>
 
 #include "replicated_log/storage/posix_disk.hpp"
@@ -24,10 +22,6 @@ constexpr std::string_view import_seal_text =
     "ZooKeeper must not start on them, because they lack all later writes. This file is not a damaged log.\n"
     "To go back to ZooKeeper with all writes, use quorate export.\n"
     "To accept the loss of those writes, stop Quorate and run: quorate migrate unseal --config zoo.cfg --yes\n";
-
-std::unexpected<Error> seal_failure(std::string_view verb, const std::string& path) {
-  return failure(ErrorCode::io, fmt::format("cannot {} {}: {}", verb, path, std::generic_category().message(errno)));
-}
 
 bool has_import_seal_text(const std::string& directory, std::string_view name) {
   return read_part(fmt::format("{}/{}", directory, name), 0, seal_opening.size()).value_or("") == seal_opening;

@@ -31,10 +31,6 @@ std::string log_seal_path(const std::string& directory) {
   return directory + "/snapshot.sealed-by-quorate";
 }
 
-std::unexpected<Error> cannot(std::string_view verb, const std::string& path) {
-  return failure(ErrorCode::io, fmt::format("cannot {} {}: {}", verb, path, std::generic_category().message(errno)));
-}
-
 bool holds_sentence(const std::string& path) {
   return read_part(path, 0, seal_opening.size()).value_or("") == seal_opening;
 }
@@ -42,7 +38,7 @@ bool holds_sentence(const std::string& path) {
 Result<void> exchange_seal(const std::string& directory) {
   const std::string epoch = epoch_path(directory);
   if (::renameat2(AT_FDCWD, trace_path(directory).c_str(), AT_FDCWD, epoch.c_str(), RENAME_EXCHANGE) != 0) {
-    return cannot("exchange", epoch);
+    return seal_failure("exchange", epoch);
   }
   return storage::PosixDisk().sync_directory(directory);
 }
@@ -55,7 +51,7 @@ Result<void> write_seal_file(const std::string& path, std::string_view text) {
   const net::Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
   if (!file.is_open() || ::fchmod(file.number(), 0644) != 0 ||
       ::write(file.number(), text.data(), text.size()) != std::ssize(text) || ::fsync(file.number()) != 0) {
-    return cannot("write", path);
+    return seal_failure("write", path);
   }
   return {};
 }
@@ -66,7 +62,7 @@ Result<VoterHost::SealState> read_seal_files(const std::string& directory) {
     return failure(ErrorCode::io, text.error().message + "; is this the dataDir of a member of an ensemble?");
   }
   if (::access(directory.c_str(), W_OK) != 0) {
-    return cannot("write to", directory);
+    return seal_failure("write to", directory);
   }
   VoterHost::SealState state{.is_sealed = text->starts_with(seal_opening)};
   state.has_trace = state.is_sealed || ::access(trace_path(directory).c_str(), F_OK) == 0;
@@ -101,7 +97,7 @@ Result<void> try_exchange(const std::string& directory) {
   const Result<void> written = write_seal_file(first, "1");
   Result<void> outcome = written ? write_seal_file(second, "2") : written;
   if (outcome && ::renameat2(AT_FDCWD, first.c_str(), AT_FDCWD, second.c_str(), RENAME_EXCHANGE) != 0) {
-    outcome = cannot("exchange two files (RENAME_EXCHANGE) in", directory);
+    outcome = seal_failure("exchange two files (RENAME_EXCHANGE) in", directory);
     outcome.error().message += "; a seal needs that, so move dataDir to a local file system, or use quorate import";
   }
   (void)::unlink(first.c_str());
@@ -122,7 +118,7 @@ Result<void> unseal_directory(const std::string& directory) {
 Result<void> remove_seal_trace(const std::string& directory) {
   const std::string path = trace_path(directory);
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
-    return cannot("remove", path);
+    return seal_failure("remove", path);
   }
   return storage::PosixDisk().sync_directory(directory);
 }
@@ -134,7 +130,7 @@ Result<void> check_log_directory(const std::string& directory) {
                                "sealer's --config",
                                directory));
   }
-  return ::access(directory.c_str(), W_OK) == 0 ? Result<void>() : cannot("write to", directory);
+  return ::access(directory.c_str(), W_OK) == 0 ? Result<void>() : seal_failure("write to", directory);
 }
 
 Result<void> seal_log_directory(const std::string& directory) {
@@ -147,7 +143,11 @@ Result<void> unseal_log_directory(const std::string& directory) {
   if (::access(path.c_str(), F_OK) != 0) {
     return {};
   }
-  return ::unlink(path.c_str()) == 0 ? storage::PosixDisk().sync_directory(directory) : cannot("remove", path);
+  return ::unlink(path.c_str()) == 0 ? storage::PosixDisk().sync_directory(directory) : seal_failure("remove", path);
+}
+
+std::unexpected<Error> seal_failure(std::string_view verb, const std::string& path) {
+  return failure(ErrorCode::io, fmt::format("cannot {} {}: {}", verb, path, std::generic_category().message(errno)));
 }
 
 }  // namespace quorate::migrate

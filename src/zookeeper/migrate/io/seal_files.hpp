@@ -32,4 +32,7 @@ Result<void> unseal_log_directory(const std::string& directory);
 // Replaces the file with one that holds `text`, and syncs it but not its directory. Everybody may read it. Errors: io.
 Result<void> write_seal_file(const std::string& path, std::string_view text);
 
+// "cannot VERB PATH", with the reason that errno gives.
+[[nodiscard]] std::unexpected<Error> seal_failure(std::string_view verb, const std::string& path);
+
 }  // namespace quorate::migrate

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "replicated_log/node/state/clock_keeper.hpp"
 #include "support/base/limits.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/replica/state/zookeeper_copy.hpp"

@@ -20,8 +20,6 @@ class Verifier {
   // The follower must be up to date (see Follower::current_epoch()).
   Verifier(const FollowSettings& settings, replica::Replica& replica, Follower& follower, const LinkOpener& open);
   ~Verifier() { follower_.hold_at(std::nullopt); }
-  Verifier(const Verifier&) = delete;
-  Verifier& operator=(const Verifier&) = delete;
 
   // Call it in every event loop iteration. Returns true once the result has been applied to the replicated state, or an
   // error if the comparison could not be made.

@@ -1,7 +1,6 @@
 #include "zookeeper/replica/common/client_names.hpp"
 
 #include <algorithm>
-#include <string_view>
 
 namespace quorate::replica {
 

@@ -1,7 +1,6 @@
 #include "zookeeper/replica/common/prefetch.hpp"
 
 #include <cstdint>
-#include <string_view>
 
 #include "zookeeper/wire/zookeeper/jute.hpp"
 #include "zookeeper/wire/zookeeper/opcodes.hpp"

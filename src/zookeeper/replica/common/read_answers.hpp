@@ -4,13 +4,10 @@
 // are attached to a write.
 
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "support/base/bytes.hpp"
-#include "zookeeper/tree/acl/acl.hpp"
 #include "zookeeper/tree/tree.hpp"
 #include "zookeeper/tree/watches/watch_table.hpp"
 #include "zookeeper/wire/zookeeper/opcodes.hpp"

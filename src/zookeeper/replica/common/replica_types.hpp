@@ -4,8 +4,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "replicated_log/formats/disk/snapshot_format.hpp"
@@ -44,6 +44,11 @@ struct Restored {
   // This server is the only voter of a new cluster, and must wait for more voters before it serves.
   bool is_forming = false;
   formats::Lineage lineage = {};
+
+  [[nodiscard]] static Restored of(node::StoredLog stored, tree::Tree loaded) {
+    return {std::move(stored.log), std::move(loaded), std::move(stored.header), stored.is_forming,
+            std::move(stored.lineage)};
+  }
 };
 
 }  // namespace quorate::replica

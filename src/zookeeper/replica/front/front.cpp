@@ -272,7 +272,6 @@ void Front::refused(const Submission& submission, Refusal refusal) {
     // A ConnectResponse cannot carry an error code, so close the connection. The client retries, here or elsewhere.
     closer_->close(*connection, CloseReason::writes_are_refused);
   } else if (connection->is_serving()) {
-    ++stats_->writes_refused;
     writes_->on_refused();
     delivery_->refuse(*connection, submission, refusal);
     barriers_->on_write_refused(*connection, refusal);

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -21,9 +20,7 @@
 #include "zookeeper/replica/front/common/front_stats.hpp"
 #include "zookeeper/replica/front/common/history_request.hpp"
 #include "zookeeper/replica/front/front_exchange.hpp"
-#include "zookeeper/replica/front/requests/barriers.hpp"
 #include "zookeeper/tree/tree.hpp"
-#include "zookeeper/wire/zookeeper/opcodes.hpp"
 
 namespace quorate::replica {
 

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "support/base/limits.hpp"
-#include "zookeeper/tree/acl/scheme_ids.hpp"
 
 namespace quorate::replica {
 void ReconfigDriver::submit(wire::Command command, Origin&& origin) {

@@ -8,7 +8,6 @@
 // for reports that may still be in transit.
 
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "replicated_log/node/node.hpp"

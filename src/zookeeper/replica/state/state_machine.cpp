@@ -9,7 +9,6 @@
 #include "replicated_log/formats/entry/configuration.hpp"
 #include "replicated_log/formats/quorum_groups.hpp"
 #include "replicated_log/node/members/pending_change.hpp"
-#include "replicated_log/raft/common/membership.hpp"
 #include "support/base/ensure.hpp"
 #include "zookeeper/tree/acl/scheme_ids.hpp"
 #include "zookeeper/tree/common/session_ids.hpp"

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "support/base/text.hpp"
-#include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/tree/mirror.hpp"
 #include "zookeeper/tree/quota.hpp"

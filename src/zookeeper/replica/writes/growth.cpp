@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <variant>
 
+#include "support/base/collect.hpp"
+
 namespace quorate::replica {
 namespace {
 
@@ -13,11 +15,9 @@ constexpr std::size_t znode_bytes = 192;
 constexpr std::size_t acl_entry_bytes = 64;
 
 std::size_t acl_growth(tree::AclView acl) {
-  std::size_t bytes = 0;
-  for (const tree::AclEntry& entry : acl) {
-    bytes += acl_entry_bytes + entry.identity.scheme.size() + entry.identity.id.size();
-  }
-  return bytes;
+  return total_of<std::size_t>(acl, [&](const tree::AclEntry& entry) {
+    return acl_entry_bytes + entry.identity.scheme.size() + entry.identity.id.size();
+  });
 }
 
 std::size_t growth(const tree::Create& create, const tree::Tree& tree) {
@@ -46,11 +46,9 @@ std::size_t growth(const Other& /*other*/, const tree::Tree& /*tree*/) {
 }
 
 std::size_t growth(const wire::MultiRequest& multi, const tree::Tree& tree) {
-  std::size_t bytes = 0;
-  for (const tree::Operation& operation : multi.operations) {
-    bytes += std::visit([&tree](const auto& each) { return growth(each, tree); }, operation);
-  }
-  return bytes;
+  return total_of<std::size_t>(multi.operations, [&tree](const tree::Operation& operation) {
+    return std::visit([&tree](const auto& each) { return growth(each, tree); }, operation);
+  });
 }
 
 bool may_grow(wire::Opcode opcode) {

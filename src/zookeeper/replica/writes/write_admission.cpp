@@ -4,7 +4,6 @@
 #include <cstdint>
 
 #include "zookeeper/replica/writes/growth.hpp"
-#include "zookeeper/tree/acl/acl.hpp"
 
 namespace quorate::replica {
 bool WriteAdmission::admit(const Submission& write, bool takes_writes, std::size_t& growth) {

@@ -5,9 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <span>
-#include <string>
 #include <string_view>
-#include <vector>
 
 #include "support/base/bytes.hpp"
 #include "support/base/ids.hpp"

@@ -5,7 +5,6 @@
 
 #include "zookeeper/wire/disk/snapshot_items.hpp"
 #include "zookeeper/wire/entry/command.hpp"
-#include "zookeeper/wire/packing.hpp"
 
 namespace quorate::wire {
 

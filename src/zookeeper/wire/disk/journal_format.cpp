@@ -1,7 +1,6 @@
 #include "zookeeper/wire/disk/journal_format.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstring>
 #include <utility>
 

@@ -1,7 +1,6 @@
 #include "zookeeper/wire/entry/command.hpp"
 
 #include <algorithm>
-#include <array>
 #include <limits>
 #include <utility>
 

@@ -6,7 +6,6 @@
 
 #include "support/base/ensure.hpp"
 #include "support/base/utf8.hpp"
-#include "zookeeper/tree/acl/acl.hpp"
 #include "zookeeper/wire/zookeeper/jute.hpp"
 
 namespace quorate::wire {

@@ -7,7 +7,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "support/base/bytes.hpp"
 #include "support/base/ids.hpp"

@@ -13,7 +13,6 @@
 #include "programs/server/secrets/super_digests.hpp"
 #include "programs/server/tls/reloading_context.hpp"
 #include "replicated_log/node/common/server_list.hpp"
-#include "replicated_log/node/state/clock_keeper.hpp"
 #include "support/base/text.hpp"
 #include "support/net/address.hpp"
 

@@ -6,10 +6,8 @@
 #include <variant>
 
 #include "programs/server/process/logging.hpp"
-#include "replicated_log/formats/peer/peer_frame.hpp"
 #include "replicated_log/formats/server_line.hpp"
 #include "replicated_log/host/posix/true_random.hpp"
-#include "replicated_log/node/state/clock_keeper.hpp"
 #include "support/base/text.hpp"
 #include "support/net/clock.hpp"
 #include "zookeeper/admin/cluster/report_codec.hpp"

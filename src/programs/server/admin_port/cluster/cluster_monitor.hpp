@@ -4,10 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
-#include <optional>
 #include <set>
-#include <string>
 #include <vector>
 
 #include "programs/server/admin_port/cluster/incident_keeper.hpp"

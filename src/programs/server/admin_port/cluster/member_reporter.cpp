@@ -12,7 +12,6 @@
 
 #include "programs/server/admin_port/cluster/checkup.hpp"
 #include "programs/server/admin_port/status/ensemble_status.hpp"
-#include "programs/server/disk/history_service.hpp"
 #include "programs/server/process/process_facts.hpp"
 #include "programs/server/process/version.hpp"
 #include "support/base/excerpt.hpp"

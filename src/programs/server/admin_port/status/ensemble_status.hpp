@@ -2,8 +2,6 @@
 
 // The status that a cluster member reports about its role and its peers (operations 2.4, 2.5, 2.9).
 
-#include <optional>
-
 #include "programs/server/config/config.hpp"
 #include "replicated_log/host/peers/peer_service.hpp"
 #include "support/base/ids.hpp"

@@ -12,7 +12,6 @@
 #include "programs/server/process/process_facts.hpp"
 #include "programs/server/process/version.hpp"
 #include "replicated_log/node/common/server_list.hpp"
-#include "replicated_log/storage/snapshot/snapshots.hpp"
 #include "support/net/clock.hpp"
 #include "zookeeper/replica/sessions/session_expirer.hpp"
 #include "zookeeper/tree/store/session_table.hpp"

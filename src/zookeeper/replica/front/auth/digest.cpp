@@ -3,7 +3,6 @@
 #include <array>
 #include <openssl/evp.h>
 #include <optional>
-#include <string_view>
 
 #include "support/base/ensure.hpp"
 

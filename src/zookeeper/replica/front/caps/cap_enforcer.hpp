@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 
 #include "zookeeper/replica/front/caps/cap_budgets.hpp"
 #include "zookeeper/replica/front/caps/cap_table.hpp"

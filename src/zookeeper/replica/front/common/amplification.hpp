@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <optional>
 
-#include "zookeeper/tree/common/types.hpp"
 #include "zookeeper/wire/zookeeper/requests.hpp"
 
 namespace quorate::replica {

@@ -3,7 +3,6 @@
 // The counters of one front, for admin commands and metrics (operations 2.4, 2.6, 2.9).
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -49,15 +48,13 @@ struct FrontCounters {
   std::uint64_t sessions_connected = 0;  // Created or resumed here.
   std::uint64_t clients_vanished = 0;    // Connections that dropped without a closeSession or a close by the server.
   std::uint64_t resumes_asked = 0;       // Handshakes that asked to resume a session.
-  std::uint64_t events_sent = 0;
-  std::uint64_t event_bytes = 0;  // The total size of the events sent.
+  std::uint64_t event_bytes = 0;         // The total size of the events sent.
   std::uint64_t bytes_received = 0;
   std::uint64_t bytes_sent = 0;
   std::uint64_t auth_failed = 0;
   std::uint64_t ensemble_names_accepted = 0;
   std::uint64_t ensemble_names_refused = 0;
   std::uint64_t ensemble_names_skipped = 0;    // Checks skipped because the client or the server gave no name.
-  std::uint64_t writes_refused = 0;            // Writes answered with SystemError or OperationTimeout.
   std::uint64_t operations_throttled = 0;      // Requests that waited too long and got -127 (protocol 14.3).
   std::uint64_t late_requests_dropped = 0;     // Requests that waited a whole session timeout (protocol 14.2).
   std::uint64_t slow_readers_closed = 0;       // S-203

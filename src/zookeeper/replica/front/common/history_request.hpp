@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "support/base/collect.hpp"
 #include "zookeeper/replica/common/mailbox.hpp"
 #include "zookeeper/tree/common/status.hpp"
 #include "zookeeper/tree/common/types.hpp"
@@ -25,12 +26,7 @@ struct HistoryRequest {
 
   // The result points into `logins`.
   [[nodiscard]] std::vector<tree::Identity> credentials() const {
-    std::vector<tree::Identity> views;
-    views.reserve(logins.size());
-    for (const Login& login : logins) {
-      views.push_back({.scheme = login.scheme, .id = login.id});
-    }
-    return views;
+    return vector_of(logins, [](const Login& login) { return tree::Identity{.scheme = login.scheme, .id = login.id}; });
   }
 };
 

@@ -1,6 +1,5 @@
 #include "zookeeper/replica/front/connections/connection.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "support/base/ensure.hpp"

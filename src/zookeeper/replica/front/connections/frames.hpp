@@ -2,7 +2,6 @@
 
 // Looks at the frames in a connection's input without consuming them (protocol 1.1).
 
-#include <cstddef>
 #include <optional>
 
 #include "support/base/bytes.hpp"

@@ -35,7 +35,6 @@ void ReplyWriter::send_event(Connection& connection, Zxid zxid, ByteView event) 
     return;
   }
   connection.last_zxid = zxid;
-  ++stats_.events_sent;
   stats_.event_bytes += event.size();
   sample_.count_watch_event(connection, event, clock_.now());
   const std::size_t before = connection.output.bytes().size();

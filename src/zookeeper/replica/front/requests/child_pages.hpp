@@ -7,8 +7,6 @@
 // last. That order differs between replicas and is not kept by snapshots, so a listing is valid only within one
 // connection.
 
-#include <cstddef>
-
 #include "zookeeper/replica/front/connections/connection.hpp"
 #include "zookeeper/replica/front/keeper/keeper_tree.hpp"
 #include "zookeeper/wire/zookeeper/children_page.hpp"

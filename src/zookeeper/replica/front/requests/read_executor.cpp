@@ -420,7 +420,6 @@ bool ReadExecutor::report_missed(Connection& connection, std::string_view path, 
   }
   const std::size_t before = connection.output.bytes().size();
   wire::encode_event(connection.output.bytes(), Zxid{-1}, type, path);
-  ++stats_.events_sent;
   stats_.event_bytes += connection.output.bytes().size() - before;
   ++stats_.since_reset.traffic.packets_sent;
   ++connection.stats.traffic.packets_sent;

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "zookeeper/replica/common/mailbox.hpp"
 #include "zookeeper/replica/front/connections/connection_closer.hpp"
 #include "zookeeper/replica/front/keeper/keeper_tree.hpp"
 #include "zookeeper/replica/front/requests/request_decoder.hpp"

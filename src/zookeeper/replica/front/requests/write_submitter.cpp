@@ -1,7 +1,6 @@
 #include "zookeeper/replica/front/requests/write_submitter.hpp"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 #include <variant>
 
