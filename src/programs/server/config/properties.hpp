@@ -34,7 +34,8 @@ struct Property {
 std::string hide_secret(std::string_view key, std::string& value);
 
 // Returns the properties in the file's order, including duplicate keys. Fails on a malformed \u escape, as Java does,
-// and on an encoding that decode_text() refuses. Each value has passed hide_secret().
+// on an encoding that decode_text() refuses, and on a key in UTF-16 that is not ASCII. Each value has passed
+// hide_secret().
 Result<std::vector<Property>> parse_properties(std::string_view bytes);
 
 // Returns the numbers of the lines whose key a later line sets again. Java keeps only the last value of a key.
