@@ -8,8 +8,8 @@
 
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/manual/suggestions.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/excerpt.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -16,7 +16,7 @@
 
 #include "simulation/lab/migration/program.hpp"
 #include "support/base/ensure.hpp"
-#include "support/base/immovable.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/net/descriptor.hpp"
 
 namespace quorate::cli {

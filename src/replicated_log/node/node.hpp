@@ -29,19 +29,18 @@
 #include "replicated_log/node/state/state_digests.hpp"
 #include "replicated_log/node/writes/disk_admission.hpp"
 #include "replicated_log/node/writes/write_forwarder.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/base/prng.hpp"
 
 namespace quorate::node {
 
-class Node {
+class Node : private Immovable {
  public:
   // `application` and `format` must outlive the node. The constructor does not call the application. `config` must have
   // the lease setting of the restored state. `term_start` is the payload of the no-op entry with which this server
   // begins each term that it leads.
   Node(Application& application, const formats::ContentFormat& format, const NodeConfig& config, StoredLog stored,
        Blob term_start, Prng prng);
-  Node(const Node&) = delete;
-  Node& operator=(const Node&) = delete;
 
   // ---- One iteration of the event loop.
   // Handles a peer's message; the link has verified the sender. Fails if the message is malformed, impossible

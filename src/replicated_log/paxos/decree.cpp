@@ -8,11 +8,8 @@ namespace quorate::paxos {
 
 namespace {
 
-std::string text(const Ballot& ballot) {
-  return std::to_string(ballot.counter) + "." + std::to_string(raw(ballot.proposer));
-}
 std::string text(const std::optional<Proposal>& proposal) {
-  return proposal ? text(proposal->ballot) + "=" + std::string(proposal->value.view()) : "nothing";
+  return proposal ? proposal->ballot.text() + "=" + std::string(proposal->value.view()) : "nothing";
 }
 
 }  // namespace
@@ -24,7 +21,7 @@ Decree::Decree(Config config, Durable recovered, Prng prng)
 }
 
 std::string Decree::describe() const {
-  std::string words = "counter " + std::to_string(durable_.counter) + ", promised " + text(durable_.promised) +
+  std::string words = "counter " + std::to_string(durable_.counter) + ", promised " + durable_.promised.text() +
                       ", accepted " + text(durable_.accepted);
   if (durable_.chosen) {
     words += ", chosen " + std::string(durable_.chosen->view());
@@ -35,7 +32,7 @@ std::string Decree::describe() const {
   if (attempt_) {
     std::vector<NodeId> answers = attempt_->answers;
     std::ranges::sort(answers);
-    words += (attempt_->is_accepting ? ", phase 2 of " : ", phase 1 of ") + text(attempt_->ballot) + " for " +
+    words += (attempt_->is_accepting ? ", phase 2 of " : ", phase 1 of ") + attempt_->ballot.text() + " for " +
              std::string(attempt_->value.view()) + ", saw " + text(attempt_->highest) + ", heard";
     for (const NodeId id : answers) {
       words += " " + std::to_string(raw(id));

@@ -27,6 +27,7 @@ struct Ballot {
   std::uint64_t counter = 0;
   NodeId proposer{};
 
+  [[nodiscard]] std::string text() const { return std::to_string(counter) + "." + std::to_string(raw(proposer)); }
   friend auto operator<=>(const Ballot&, const Ballot&) = default;
 };
 

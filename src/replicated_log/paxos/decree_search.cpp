@@ -22,19 +22,16 @@ namespace {
 constexpr std::size_t servers = 3;
 constexpr std::array<const char*, 2> wishes{"a", "b"};
 
-std::string text(const Ballot& ballot) {
-  return std::to_string(ballot.counter) + "." + std::to_string(raw(ballot.proposer));
-}
 std::string text(const std::optional<Proposal>& proposal) {
-  return proposal ? text(proposal->ballot) + "=" + std::string(proposal->value.view()) : "-";
+  return proposal ? proposal->ballot.text() + "=" + std::string(proposal->value.view()) : "-";
 }
 
 struct Words {
-  std::string operator()(const Prepare& m) const { return "prepare " + text(m.ballot); }
-  std::string operator()(const Promise& m) const { return "promise " + text(m.ballot) + " " + text(m.accepted); }
+  std::string operator()(const Prepare& m) const { return "prepare " + m.ballot.text(); }
+  std::string operator()(const Promise& m) const { return "promise " + m.ballot.text() + " " + text(m.accepted); }
   std::string operator()(const Accept& m) const { return "accept " + text(m.proposal); }
-  std::string operator()(const Accepted& m) const { return "accepted " + text(m.ballot); }
-  std::string operator()(const Refusal& m) const { return "refusal " + text(m.ballot) + " " + text(m.promised); }
+  std::string operator()(const Accepted& m) const { return "accepted " + m.ballot.text(); }
+  std::string operator()(const Refusal& m) const { return "refusal " + m.ballot.text() + " " + m.promised.text(); }
   std::string operator()(const Question& /*m*/) const { return "question"; }
   std::string operator()(const Chosen& m) const { return "chosen " + std::string(m.value.view()); }
 };

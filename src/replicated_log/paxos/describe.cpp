@@ -14,7 +14,7 @@ std::string field_text(std::uint64_t nonce) {
   return std::to_string(nonce % 10'000);
 }
 std::string field_text(Ballot ballot) {
-  return std::to_string(ballot.counter) + "." + std::to_string(raw(ballot.proposer));
+  return ballot.text();
 }
 std::string field_text(const Blob& value) {
   const Result<Cluster> cluster = decode_cluster(value.view());

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "replicated_log/paxos/founding.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::paxos {
 namespace {
@@ -14,11 +14,7 @@ std::string text(NodeId id) {
 }
 
 std::string text(const std::vector<std::pair<NodeId, ClusterId>>& told) {
-  std::string line;
-  for (const auto& [id, cluster] : told) {
-    line += (line.empty() ? "server " : ", server ") + text(id) + " to " + describe(cluster);
-  }
-  return line;
+  return list_of(told, [](const auto& each) { return "server " + text(each.first) + " to " + describe(each.second); });
 }
 
 std::string reason(const Report& report) {

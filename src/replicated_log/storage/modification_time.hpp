@@ -12,18 +12,18 @@
 #include <optional>
 #include <string>
 
+#include "support/base/generic/immovable.hpp"
+
 namespace quorate::storage {
 
 // Maintains the modification time of one open file. The process must open its files with O_NOATIME, so that its own
 // reads are not taken for a copy.
-class ModificationTime {
+class ModificationTime : private Immovable {
  public:
   // `descriptor` must stay open for as long as this object exists.
   explicit ModificationTime(int descriptor) : descriptor_(descriptor) {}
   // Advances the time if the file was overwritten.
   ~ModificationTime();
-  ModificationTime(const ModificationTime&) = delete;
-  ModificationTime& operator=(const ModificationTime&) = delete;
 
   // Call these two around each write.
   void before_write(std::uint64_t offset, std::size_t bytes);

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "simulation/lab/built_in.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::lab {
 

@@ -17,7 +17,7 @@
 #include "simulation/sim/cluster/place.hpp"
 #include "simulation/sim/liveness/liveness_trial.hpp"
 #include "simulation/sim/nemesis/nemesis.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::sim {
 namespace {

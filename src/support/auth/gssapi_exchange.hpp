@@ -9,6 +9,7 @@
 
 #include "support/auth/kerberos.hpp"
 #include "support/auth/service_ticket.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/base/result.hpp"
 
 struct gss_ctx_id_struct;
@@ -18,7 +19,7 @@ namespace quorate::auth {
 // One side of SASL's mechanism GSSAPI (RFC 4752) between servers, with mutual authentication and no security layer.
 // Unlike SaslExchange, it names the other side by its exact principal, and never waits for the KDC or for DNS. The
 // first step and the destructor read files. Only one thread at a time may use it.
-class GssapiExchange {
+class GssapiExchange : private Immovable {
  public:
   // Tickets of Active Directory list the principal's groups, and can be tens of kilobytes long.
   static constexpr std::size_t token_bytes_max = 65'535;
@@ -28,8 +29,6 @@ class GssapiExchange {
   // The accepting side.
   explicit GssapiExchange(KerberosLogin keys) : keys_(std::move(keys)) {}
   ~GssapiExchange();
-  GssapiExchange(const GssapiExchange&) = delete;
-  GssapiExchange& operator=(const GssapiExchange&) = delete;
 
   // Takes the peer's token and returns the next token to send. An error ends the exchange, and may quote the peer.
   [[nodiscard]] Result<std::string> step(std::string_view token);

@@ -4,15 +4,14 @@
 #include <krb5.h>
 #include <utility>
 
+#include "support/base/generic/immovable.hpp"
+
 namespace quorate::auth {
 namespace {
 
 // Makes the two requests for a ticket, and owns all that the library allocates for them, including the ticket's cache.
-class TicketRequest {
+class TicketRequest : private Immovable {
  public:
-  TicketRequest() = default;
-  TicketRequest(const TicketRequest&) = delete;
-  TicketRequest& operator=(const TicketRequest&) = delete;
   ~TicketRequest() {
     if (context_ == nullptr) {
       return;

@@ -2,11 +2,17 @@
 
 #include <algorithm>
 
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
 #include "support/base/limits.hpp"
 
 namespace quorate {
+namespace {
+
+bool names_server(std::span<const NodeId> servers, NodeId id) {
+  return std::ranges::find(servers, id) != servers.end();
+}
+
+}  // namespace
 
 bool are_well_formed(const QuorumGroups& groups) {
   const auto is_valid = [](const GroupMember& each) {
@@ -31,7 +37,7 @@ bool is_quorum_of(std::span<const NodeId> voters, const QuorumGroups& groups, co
     for (const GroupMember& member : groups) {
       if (member.group == first.group) {
         total += member.weight;
-        present += has_element(voters, member.server) && is_in(member.server) ? member.weight : 0;
+        present += names_server(voters, member.server) && is_in(member.server) ? member.weight : 0;
       }
     }
     with_weight += total > 0 ? 1U : 0U;
@@ -41,11 +47,11 @@ bool is_quorum_of(std::span<const NodeId> voters, const QuorumGroups& groups, co
 }
 
 bool QuorumSystem::is_quorum(std::span<const NodeId> servers) const {
-  return is_quorum([servers](NodeId id) { return has_element(servers, id); });
+  return is_quorum([servers](NodeId id) { return names_server(servers, id); });
 }
 
 bool QuorumSystem::meets_every_quorum(std::span<const NodeId> servers) const {
-  return !is_quorum([servers](NodeId id) { return !has_element(servers, id); });
+  return !is_quorum([servers](NodeId id) { return !names_server(servers, id); });
 }
 
 std::string QuorumSystem::quorum_text() const {
@@ -74,7 +80,7 @@ std::size_t QuorumSystem::failures_tolerated(std::span<const NodeId> running) co
   ensure(is_quorum(running), "only a quorum can tolerate a failure");
   std::size_t tolerated = voters.size();
   for (const std::vector<NodeId>& failed : subsets()) {
-    if (!is_quorum([&](NodeId id) { return has_element(running, id) && !has_element(failed, id); })) {
+    if (!is_quorum([&](NodeId id) { return names_server(running, id) && !names_server(failed, id); })) {
       tolerated = std::min(tolerated, failed.size() - 1);
     }
   }

@@ -156,4 +156,22 @@ std::string child_path(std::string_view parent, std::string_view name) {
   return std::string(parent == "/" ? "" : parent).append("/").append(name);
 }
 
+bool percent_decode(std::string_view text, bool is_query, std::string& into) {
+  into.clear();
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] != '%') {
+      into += is_query && text[at] == '+' ? ' ' : text[at];
+      continue;
+    }
+    const std::string_view digits = text.substr(at + 1, 2);
+    const auto byte = parse_number<unsigned char>(digits, 16);
+    if (!byte || digits.size() != 2) {
+      return false;
+    }
+    into += static_cast<char>(*byte);
+    at += 2;
+  }
+  return true;
+}
+
 }  // namespace quorate

@@ -56,6 +56,8 @@ void append_item(std::string& list, std::string_view item, std::string_view sepa
 [[nodiscard]] std::string bytes_to_hex(std::string_view bytes);
 // Returns nullopt unless `hex` is an even number of hexadecimal digits, in either case.
 [[nodiscard]] std::optional<std::string> hex_to_bytes(std::string_view hex);
+// Replaces each "%XX" by its byte, and in a query a plus sign by a space. Returns false if an escape is malformed.
+[[nodiscard]] bool percent_decode(std::string_view text, bool is_query, std::string& into);
 
 // An IPv6 address in brackets, and any other host as it is.
 [[nodiscard]] std::string with_brackets(std::string_view host);

@@ -7,7 +7,7 @@
 #include <ranges>
 #include <string>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/admin/formats.hpp"
 #include "zookeeper/admin/text.hpp"

@@ -162,12 +162,12 @@ void add_connection_expiry(const Snapshot& snapshot, CappedText& text) {
 
 // Formats each key as a heading, in ascending order, with its values indented below. An empty line ends the text
 // (operations 2.8).
-template <class Key, class Value>
-std::string grouped(const std::map<Key, std::vector<Value>>& groups, bool cut, std::size_t bytes_max) {
+std::string grouped(std::map<std::string, std::vector<std::string>> groups, bool cut, std::size_t bytes_max) {
   CappedText text{bytes_max};
-  for (const auto& [key, values] : groups) {
+  for (auto& [key, values] : groups) {
+    std::ranges::sort(values);
     text.add(fmt::format("{}\n", key));
-    for (const Value& value : values) {
+    for (const std::string& value : values) {
       if (!text.add(fmt::format("\t{}\n", value))) {
         return text.take() + "\n";
       }
@@ -310,10 +310,7 @@ std::string format_wchc(const Snapshot& snapshot, std::size_t bytes_max) {
   for (const WatchStatus& watch : snapshot.watches) {
     sessions[fmt::format("0x{:x}", bits(watch.session))].push_back(one_line(watch.path));
   }
-  for (auto& [session, paths] : sessions) {
-    std::ranges::sort(paths);
-  }
-  return grouped(sessions, snapshot.omitted.watches, bytes_max);
+  return grouped(std::move(sessions), snapshot.omitted.watches, bytes_max);
 }
 
 std::string format_wchp(const Snapshot& snapshot, std::size_t bytes_max) {
@@ -321,10 +318,7 @@ std::string format_wchp(const Snapshot& snapshot, std::size_t bytes_max) {
   for (const WatchStatus& watch : snapshot.watches) {
     paths[one_line(watch.path)].push_back(fmt::format("0x{:x}", bits(watch.session)));
   }
-  for (auto& [path, sessions] : paths) {
-    std::ranges::sort(sessions);
-  }
-  return grouped(paths, snapshot.omitted.watches, bytes_max);
+  return grouped(std::move(paths), snapshot.omitted.watches, bytes_max);
 }
 
 std::string format_hash(std::span<const DigestStatus> digests, std::size_t bytes_max) {

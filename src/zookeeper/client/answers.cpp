@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "replicated_log/formats/feature_level.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/wire/zookeeper/client/changes.hpp"
 #include "zookeeper/wire/zookeeper/client/pages.hpp"

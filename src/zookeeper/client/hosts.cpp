@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "replicated_log/formats/server_line.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "support/net/address.hpp"
 #include "zookeeper/tree/common/path.hpp"

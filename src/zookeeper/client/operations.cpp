@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "zookeeper/client/answers.hpp"
 #include "zookeeper/client/hosts.hpp"
 #include "zookeeper/tree/common/path.hpp"

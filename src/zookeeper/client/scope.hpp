@@ -26,6 +26,7 @@
 #include <string_view>
 #include <vector>
 
+#include "support/base/generic/immovable.hpp"
 #include "zookeeper/client/child_cursor.hpp"
 #include "zookeeper/client/session.hpp"
 
@@ -75,11 +76,9 @@ struct Guard {
   std::int32_t cversion = -1;
 };
 
-class Scope {
+class Scope : private Immovable {
  public:
   explicit Scope(Session& session);
-  Scope(const Scope&) = delete;
-  Scope& operator=(const Scope&) = delete;
   ~Scope();
 
   [[nodiscard]] Session& session() const { return *session_; }

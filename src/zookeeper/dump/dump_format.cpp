@@ -13,8 +13,8 @@
 #include <unordered_map>
 #include <utility>
 
-#include "support/base/collect.hpp"
 #include "support/base/excerpt.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/json_writer.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/dump/base64.hpp"

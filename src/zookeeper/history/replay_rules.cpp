@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "zookeeper/history/paths.hpp"
 
 namespace quorate::history {

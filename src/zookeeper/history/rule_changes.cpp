@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/wire/zookeeper/access_requests.hpp"

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/tree/quota.hpp"

@@ -9,7 +9,7 @@
 #include "replicated_log/storage/disk_error.hpp"
 #include "replicated_log/storage/whole_file.hpp"
 #include "support/base/checksum.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/wire/disk/journal_packing.hpp"
 

@@ -11,7 +11,7 @@
 
 #include "replicated_log/formats/quorum_groups.hpp"
 #include "replicated_log/formats/server_line.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/limits.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/tree.hpp"

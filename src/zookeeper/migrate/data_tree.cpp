@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "support/base/checksum.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/tree/tree.hpp"

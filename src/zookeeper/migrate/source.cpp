@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "support/base/checksum.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::migrate {
@@ -29,7 +30,7 @@ std::unexpected<Error> cannot_read(const std::string& path, int number) {
 }
 
 // Used instead of storage::Disk, which opens files for writing. ZooKeeper's files may be read-only.
-class ReadOnlyFile {
+class ReadOnlyFile : private Immovable {
  public:
   explicit ReadOnlyFile(const std::string& path)
       : path_(path), number_(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)), error_(errno) {}
@@ -38,8 +39,6 @@ class ReadOnlyFile {
       ::close(number_);
     }
   }
-  ReadOnlyFile(const ReadOnlyFile&) = delete;
-  ReadOnlyFile& operator=(const ReadOnlyFile&) = delete;
 
   Result<std::size_t> size() const {
     struct stat facts{};

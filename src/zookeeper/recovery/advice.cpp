@@ -7,8 +7,8 @@
 
 #include "replicated_log/host/common/split_risk.hpp"
 #include "replicated_log/storage/directory/data_directory.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/display/shell_word.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/recovery/loss_text.hpp"
 #include "zookeeper/recovery/repeated_abort.hpp"

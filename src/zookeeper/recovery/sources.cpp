@@ -5,8 +5,8 @@
 #include <tuple>
 #include <utility>
 
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::recovery {
 

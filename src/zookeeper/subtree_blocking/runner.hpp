@@ -5,6 +5,7 @@
 #include <optional>
 #include <quorate/client.hpp>
 
+#include "support/base/generic/immovable.hpp"
 #include "zookeeper/client/runtime.hpp"
 #include "zookeeper/subtree/context.hpp"
 
@@ -12,13 +13,11 @@ namespace quorate::subtree_blocking {
 
 // Runs the state machines of src/zookeeper/subtree on a client's I/O thread, and blocks the calling thread until they
 // finish.
-class Runner {
+class Runner : private Immovable {
  public:
   // `host` must outlive this object.
   Runner(zk::Client& client, subtree::Host& host);
   ~Runner();
-  Runner(const Runner&) = delete;
-  Runner& operator=(const Runner&) = delete;
 
   // Returns false in a forked child process, where context() and run() must not be called.
   [[nodiscard]] bool is_usable() const { return context_.has_value(); }

@@ -9,7 +9,7 @@
 #include <span>
 #include <string_view>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/state.hpp"
 #include "zookeeper/tree/store/child_order.hpp"

@@ -4,7 +4,7 @@
 #include <span>
 #include <utility>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "zookeeper/tree/state.hpp"
 
 namespace quorate::tree {

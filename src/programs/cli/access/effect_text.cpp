@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "programs/cli/connect/terminal.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/display/visible.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 

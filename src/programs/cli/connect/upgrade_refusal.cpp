@@ -1,5 +1,6 @@
 #include "programs/cli/connect/upgrade_refusal.hpp"
 
+#include "zookeeper/client/answers.hpp"
 #include "zookeeper/client/public/client_calls.hpp"
 
 namespace quorate::cli {

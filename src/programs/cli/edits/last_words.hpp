@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "support/base/immovable.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::cli::edits {
 

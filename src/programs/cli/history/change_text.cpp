@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "programs/cli/znodes/notation.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "support/base/utf8.hpp"
 #include "zookeeper/dump/notation.hpp"

@@ -11,8 +11,8 @@
 #include "programs/server/secrets/super_digests.hpp"
 #include "programs/server/startup/start.hpp"
 #include "replicated_log/storage/posix_disk.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/display/shell_word.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/replica/front/auth/digest.hpp"
 

@@ -6,7 +6,7 @@
 
 #include "simulation/lab/built_in.hpp"
 #include "simulation/lab/protocols.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::cli {
 namespace {

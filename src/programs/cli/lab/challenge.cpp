@@ -15,6 +15,7 @@
 #include "simulation/lab/challenges/rules.hpp"
 #include "support/base/display/visible.hpp"
 #include "support/base/excerpt.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -26,22 +27,15 @@ std::string challenge_command(const lab::Challenge& challenge) {
 }
 
 std::string challenge_paragraphs(const lab::Words& paragraphs) {
-  std::string text;
-  for (const std::string& paragraph : paragraphs) {
-    text += "\n" + lab::wrap_words("", paragraph);
-  }
-  return text;
+  return list_of(paragraphs, [](const std::string& each) { return "\n" + lab::wrap_words("", each); }, "");
 }
 
 // Puts `prefix` before each line of a text that ends with a newline.
 std::string prefix_challenge_lines(std::string_view prefix, const std::string& text) {
   lab::Words lines = lab::split_at(text, '\n');
   lines.pop_back();
-  std::string prefixed;
-  for (const std::string& line : lines) {
-    prefixed += fmt::format("{}{}\n", line.empty() ? "" : prefix, line);
-  }
-  return prefixed;
+  return list_of(
+      lines, [&](const std::string& line) { return fmt::format("{}{}\n", line.empty() ? "" : prefix, line); }, "");
 }
 
 std::string list_challenges() {

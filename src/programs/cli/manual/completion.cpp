@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "support/base/display/shell_word.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::cli::manual {
 namespace {
@@ -203,20 +204,15 @@ fi
 
 std::string bash_completion(const Command& root) {
   const CommandList commands = all_commands(root);
-  std::string branches;
-  for (const Command* command : commands) {
-    branches += bash_branch(commands, *command);
-  }
+  const std::string branches = list_of(commands, [&](const Command* each) { return bash_branch(commands, *each); }, "");
   return fmt::format(bash_script, fmt::arg("function", completion_function(root)), fmt::arg("branches", branches),
                      fmt::arg("program", in_single_quotes(root.path.front())));
 }
 
 std::string zsh_completion(const Command& root) {
   const CommandList commands = all_commands(root);
-  std::string functions;
-  for (const Command* command : commands) {
-    functions += zsh_function(commands, *command);
-  }
+  const std::string functions =
+      list_of(commands, [&](const Command* each) { return zsh_function(commands, *each); }, "");
   return fmt::format(zsh_script, fmt::arg("name", root.path.front()), fmt::arg("functions", functions),
                      fmt::arg("function", completion_function(root)),
                      fmt::arg("program", in_single_quotes(root.path.front())));

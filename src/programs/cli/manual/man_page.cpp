@@ -10,7 +10,7 @@
 #include "programs/cli/manual/catalog.hpp"
 #include "programs/cli/manual/notes.hpp"
 #include "programs/cli/manual/prose.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::cli::manual {

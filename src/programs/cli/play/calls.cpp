@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "programs/cli/play/catalog.hpp"
 #include "programs/cli/play/grading.hpp"
 #include "programs/cli/play/replay.hpp"
 

@@ -6,7 +6,7 @@
 
 #include "simulation/lab/framework/session.hpp"
 #include "simulation/lab/shrink/shrink.hpp"
-#include "support/base/immovable.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::cli::play {
 namespace {

@@ -8,7 +8,7 @@
 #include "programs/cli/connect/table.hpp"
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/server/process/exit_codes.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "support/net/time_text.hpp"
 #include "zookeeper/admin/cluster/leader_history.hpp"

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <csignal>
 #include <fmt/format.h>
+#include <iterator>
 #include <string>
 #include <string_view>
 #include <termios.h>
@@ -18,7 +19,7 @@
 #include "programs/cli/reports/commands.hpp"
 #include "programs/cli/reports/holds.hpp"
 #include "programs/cli/reports/screen.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::cli::reports {
@@ -96,11 +97,8 @@ std::vector<TopList> chosen_lists(const ReportOptions& options, const Json& answ
                                          : std::vector<std::string>{"path", "session"};
   }
   std::vector<TopList> lists;
-  for (const TopList& list : top_lists) {
-    if (std::ranges::count(names, list.name) > 0) {
-      lists.push_back(list);
-    }
-  }
+  std::ranges::copy_if(top_lists, std::back_inserter(lists),
+                       [&](const TopList& list) { return has_element(names, list.name); });
   return lists;
 }
 

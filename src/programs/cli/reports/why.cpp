@@ -7,7 +7,7 @@
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/reports/api.hpp"
 #include "programs/cli/reports/commands.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::cli::reports {
 

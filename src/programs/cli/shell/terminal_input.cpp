@@ -15,7 +15,7 @@
 
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/shell/input.hpp"
-#include "support/base/immovable.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::cli::shell {
 

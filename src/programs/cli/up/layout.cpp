@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "replicated_log/raft/common/quorum.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::cli::up {

@@ -6,7 +6,7 @@
 #include <string>
 #include <termios.h>
 
-#include "support/base/immovable.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::cli::up {
 

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "replicated_log/formats/entry/content_format.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/base/ids.hpp"
-#include "support/base/immovable.hpp"
 #include "support/base/result.hpp"
 
 namespace quorate::rsm {

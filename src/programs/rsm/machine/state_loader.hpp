@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "programs/rsm/machine/load_job.hpp"
-#include "support/base/immovable.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::rsm {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "programs/rsm/machine/save_job.hpp"
-#include "support/base/immovable.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::rsm {
 

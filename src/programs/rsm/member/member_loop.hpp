@@ -20,7 +20,7 @@
 #include "replicated_log/host/posix/last_words.hpp"
 #include "replicated_log/host/posix/socket_transport.hpp"
 #include "replicated_log/host/posix/threaded_storage.hpp"
-#include "support/base/immovable.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/net/poller.hpp"
 
 namespace quorate::rsm {

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <thread>
 
-#include "support/base/immovable.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/net/waker.hpp"
 
 namespace quorate::rsm {

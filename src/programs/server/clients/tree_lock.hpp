@@ -10,6 +10,8 @@
 #include <atomic>
 #include <cstdint>
 
+#include "support/base/generic/immovable.hpp"
+
 namespace quorate::server {
 
 class TreeLock {
@@ -18,24 +20,20 @@ class TreeLock {
   explicit TreeLock(bool has_readers) : has_readers_(has_readers) {}
 
   // Held by the replica's loop while it changes the tree, the watches or the mailboxes. Not recursive.
-  class Writing {
+  class Writing : private Immovable {
    public:
     explicit Writing(TreeLock& lock) : lock_(lock) { lock_.begin_writing(); }
     ~Writing() { lock_.end_writing(); }
-    Writing(const Writing&) = delete;
-    Writing& operator=(const Writing&) = delete;
 
    private:
     TreeLock& lock_;
   };
 
   // Held by a client loop while it serves.
-  class Reading {
+  class Reading : private Immovable {
    public:
     explicit Reading(TreeLock& lock) : lock_(lock) { lock_.begin_reading(); }
     ~Reading() { lock_.end_reading(); }
-    Reading(const Reading&) = delete;
-    Reading& operator=(const Reading&) = delete;
 
    private:
     TreeLock& lock_;

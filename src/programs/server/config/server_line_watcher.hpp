@@ -6,6 +6,7 @@
 // stay in force.
 
 #include <mutex>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <thread>

@@ -7,6 +7,7 @@
 #include <map>
 #include <vector>
 
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::server {
@@ -80,11 +81,7 @@ std::string rows_as_markdown(std::span<const Setting> listed, bool are_active) {
     const auto row = std::ranges::find(rows, rest, &Row::rest);
     list_spellings((row == rows.end() ? rows.emplace_back(Row{.names = "", .rest = rest}) : *row).names, setting);
   }
-  std::string out;
-  for (const Row& row : rows) {
-    out += "| " + row.names + " | " + row.rest + " |\n";
-  }
-  return out;
+  return list_of(rows, [](const Row& row) { return "| " + row.names + " | " + row.rest + " |\n"; }, "");
 }
 
 std::string group_as_markdown(const SettingGroup& group) {

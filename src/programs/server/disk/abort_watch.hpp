@@ -11,10 +11,11 @@
 #include "replicated_log/host/startup/abort_record.hpp"
 #include "replicated_log/node/node.hpp"
 #include "replicated_log/storage/directory/data_directory.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::server {
 
-class AbortWatch {
+class AbortWatch : private Immovable {
  public:
   // Runs a task on a thread that may wait for the disk.
   using Post = std::function<void(std::function<void()> task)>;
@@ -24,8 +25,6 @@ class AbortWatch {
   AbortWatch(const node::Node& node, const storage::DataDirectory& directory, host::ReportExchange* report_exchange,
              Post post);
   ~AbortWatch();
-  AbortWatch(const AbortWatch&) = delete;
-  AbortWatch& operator=(const AbortWatch&) = delete;
 
   // Call this between the iterations of the event loop.
   void turn() {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "replicated_log/host/posix/true_random.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "zookeeper/migrate/io/link_connection.hpp"
 #include "zookeeper/migrate/live/source_copy.hpp"
 
@@ -136,7 +137,7 @@ migrate::QuorumAccess quorum_access(const MigrationConfig& config, std::size_t s
   return access;
 }
 
-class ThreadedLink final : public migrate::Link {
+class ThreadedLink final : public migrate::Link, private Immovable {
  public:
   ThreadedLink(const migrate::LinkRequest& request, const MigrationConfig& config, LinkLimits limits, Inbox& inbox)
       : exchange_(std::make_shared<LinkExchange>(inbox, limits.has_353_ttls)) {
@@ -151,8 +152,6 @@ class ThreadedLink final : public migrate::Link {
         });
   }
   ~ThreadedLink() override { exchange_->close(); }
-  ThreadedLink(const ThreadedLink&) = delete;
-  ThreadedLink& operator=(const ThreadedLink&) = delete;
 
   migrate::LinkNews take() override { return exchange_->take(); }
 

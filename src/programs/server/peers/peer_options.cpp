@@ -1,6 +1,7 @@
 #include "programs/server/peers/peer_options.hpp"
 
 #include "programs/server/peers/peer_security.hpp"
+#include "programs/server/process/logging.hpp"
 #include "replicated_log/host/posix/true_random.hpp"
 #include "zookeeper/migrate/record.hpp"
 

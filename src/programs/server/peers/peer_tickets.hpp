@@ -10,6 +10,7 @@
 
 #include "support/auth/quorum_principals.hpp"
 #include "support/auth/service_ticket.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/base/result.hpp"
 #include "zookeeper/admin/cluster/reports.hpp"
 
@@ -18,15 +19,13 @@ namespace quorate::server {
 // Keeps a Kerberos ticket ready for each host that this server connects to (S-308). A thread for each host gets the
 // ticket, and replaces it at half of its life. No call waits for those threads, not even the destructor, because a
 // request to the KDC cannot be interrupted. Only one thread at a time may use this class.
-class PeerTickets {
+class PeerTickets : private Immovable {
  public:
   // Hosts come only from server lines. Beyond this many, the one that was needed least recently is forgotten.
   static constexpr std::size_t hosts_max = 256;
 
   explicit PeerTickets(auth::QuorumPrincipals principals) : principals_(std::move(principals)) {}
   ~PeerTickets();
-  PeerTickets(const PeerTickets&) = delete;
-  PeerTickets& operator=(const PeerTickets&) = delete;
 
   // Returns a valid ticket or the reason why there is none, or nothing while the first one is worth waiting for.
   [[nodiscard]] std::optional<Result<auth::ServiceTicket>> ticket_for(const std::string& host);

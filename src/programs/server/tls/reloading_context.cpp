@@ -9,7 +9,7 @@
 #include "programs/server/process/logging.hpp"
 #include "programs/server/process/pause.hpp"
 #include "programs/server/process/signals.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/net/clock.hpp"
 #include "support/net/time_text.hpp"
 #include "support/net/tls/trust_manager.hpp"

@@ -23,17 +23,16 @@
 #include "replicated_log/host/disk/storage_options.hpp"
 #include "replicated_log/node/node.hpp"
 #include "replicated_log/node/state/snapshot_turns.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::host {
 
-class StorageService {
+class StorageService : private Immovable {
  public:
   // The constructor does not call `environment`. The environment's threads must end before this object is destroyed.
   StorageService(StorageOptions options, std::unique_ptr<storage::DataDirectory> directory,
                  std::unique_ptr<storage::Wal> wal, const StartFindings& findings, node::Node& node,
                  DiskEnvironment& environment);
-  StorageService(const StorageService&) = delete;
-  StorageService& operator=(const StorageService&) = delete;
 
   // Tells the node how far its writes are durable, and returns the token for that point. Returns nothing if no flush
   // has completed since the last call.

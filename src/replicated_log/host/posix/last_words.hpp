@@ -10,17 +10,16 @@
 #include "replicated_log/formats/peer/peer_message.hpp"
 #include "replicated_log/host/peers/member_observer.hpp"
 #include "replicated_log/raft/core.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/base/ids.hpp"
 
 namespace quorate::host {
 
-class LastWords final : public MemberObserver {
+class LastWords final : public MemberObserver, private Immovable {
  public:
   // If a process runs several members, the report describes the one that started last.
   explicit LastWords(const raft::Core& core);
   ~LastWords() override;
-  LastWords(const LastWords&) = delete;
-  LastWords& operator=(const LastWords&) = delete;
 
   // Remembers the message without its payload, which would cost memory and may hold znode data (S-604).
   void before_message(NodeId from, const formats::PeerMessage& message, MonoTime now) override;

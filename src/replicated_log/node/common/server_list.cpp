@@ -6,8 +6,8 @@
 
 #include "replicated_log/formats/entry/configuration.hpp"
 #include "replicated_log/formats/quorum_groups.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::node {
 namespace {

@@ -17,15 +17,14 @@
 #include "replicated_log/formats/feature_level.hpp"
 #include "replicated_log/node/common/reported_level.hpp"
 #include "replicated_log/node/writes/write_forwarder.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::node {
 
-class FeatureLevels {
+class FeatureLevels : private Immovable {
  public:
   // `pin` is this server's maxFeatureLevel, or 0.
   FeatureLevels(const raft::Core& core, const AppliedState& state, WriteForwarder& forwarder, std::uint32_t pin);
-  FeatureLevels(const FeatureLevels&) = delete;
-  FeatureLevels& operator=(const FeatureLevels&) = delete;
 
   // ---- The level.
 

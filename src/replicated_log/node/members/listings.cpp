@@ -6,7 +6,7 @@
 
 #include "replicated_log/node/common/server_list.hpp"
 #include "replicated_log/raft/common/quorum.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::node {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/limits.hpp"
 
 namespace quorate::node {

@@ -6,8 +6,8 @@
 
 #include "replicated_log/raft/common/configuration_limits.hpp"
 #include "replicated_log/raft/common/quorum.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/limits.hpp"
 
 namespace quorate::raft {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::storage {
 

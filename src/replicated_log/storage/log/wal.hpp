@@ -25,10 +25,11 @@
 #include "replicated_log/storage/log/log_appender.hpp"
 #include "replicated_log/storage/log/log_read.hpp"
 #include "replicated_log/storage/log/log_types.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::storage {
 
-class Wal {
+class Wal : private Immovable {
  public:
   using Position = LogPosition;
   using Extent = LogExtent;
@@ -54,8 +55,6 @@ class Wal {
   // Continues the log in a new segment, which is durable on return. After a crash at any point, recovery finds the same
   // entries. The Wal keeps a reference to `directory`.
   static Result<std::unique_ptr<Wal>> open(DataDirectory& directory, WalConfig config, const Position& position);
-  Wal(const Wal&) = delete;
-  Wal& operator=(const Wal&) = delete;
   // Records a clean stop in the identity file, after which the log accepts no more writes. It does nothing while a
   // flush is running or half written, or after a fatal error.
   Result<void> seal();

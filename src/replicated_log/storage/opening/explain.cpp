@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "replicated_log/storage/directory/divergence_files.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::storage {
 

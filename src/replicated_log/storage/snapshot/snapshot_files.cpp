@@ -8,8 +8,8 @@
 #include "replicated_log/storage/posix_disk.hpp"
 #include "replicated_log/storage/snapshot/install.hpp"
 #include "replicated_log/storage/snapshot/snapshots.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::storage {

@@ -6,8 +6,8 @@
 
 #include "simulation/lab/built_in.hpp"
 #include "simulation/lab/protocols.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::lab {
 namespace {

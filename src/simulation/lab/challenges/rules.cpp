@@ -161,12 +161,8 @@ Result<void> check_allowed(const Challenge& challenge, const std::string& comman
 }
 
 std::size_t count_faults(const Simulation& simulation, const Words& command) {
-  for (const AnswerMove& move : answer_moves) {
-    if (move.name == command[0] && move.count_faults != nullptr) {
-      return move.count_faults(simulation, command);
-    }
-  }
-  return 0;
+  const auto move = std::ranges::find(answer_moves, command[0], &AnswerMove::name);
+  return move == answer_moves.end() || move->count_faults == nullptr ? 0 : move->count_faults(simulation, command);
 }
 
 std::string count_with_noun(std::size_t count, std::string_view noun) {

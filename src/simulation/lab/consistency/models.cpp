@@ -35,12 +35,9 @@ std::string history_slug(std::string_view name) {
 }
 
 std::optional<std::string_view> built_in_history(std::string_view slug) {
-  for (const sim::NamedHistory& named : sim::named_histories()) {
-    if (history_slug(named.name) == slug) {
-      return named.text;
-    }
-  }
-  return std::nullopt;
+  const auto all = sim::named_histories();
+  const auto found = std::ranges::find_if(all, [slug](const auto& each) { return history_slug(each.name) == slug; });
+  return found == all.end() ? std::nullopt : std::optional<std::string_view>(found->text);
 }
 
 Result<sim::History> read_history(std::string_view text) {

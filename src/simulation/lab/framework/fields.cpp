@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "simulation/lab/framework/words.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/json_writer.hpp"
 
 namespace quorate::lab {

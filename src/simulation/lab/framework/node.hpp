@@ -20,6 +20,7 @@
 
 #include "simulation/lab/framework/fields.hpp"
 #include "simulation/lab/framework/words.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/base/prng.hpp"
 
 namespace quorate::lab {
@@ -125,12 +126,10 @@ class World {
 // One process. A crash destroys the object with its timers and unfinished writes, so its members are volatile state.
 // Durable state belongs to the Cluster, which passes a reference to the constructor. The constructor only reads that
 // state; sending and setting timers begin in start().
-class Node {
+class Node : private Immovable {
  public:
   Node(World& world, Id id) : world_(world), id_(id) {}
   virtual ~Node() = default;
-  Node(const Node&) = delete;
-  Node& operator=(const Node&) = delete;
 
   virtual void start() {}
   virtual void on_payload(Id from, const Payload& payload) = 0;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::lab {
 namespace {

@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "simulation/lab/framework/session.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::lab::gossip {
 namespace {

@@ -13,6 +13,7 @@
 #include "simulation/lab/migration/zab_link.hpp"
 #include "support/base/checksum.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::lab::migration {
 namespace {
@@ -59,7 +60,7 @@ Protocol switch_protocol() {
 }
 
 // One run: the clients, the operator, ZooKeeper's supervisors and the faults.
-class SwitchRun {
+class SwitchRun : private Immovable {
  public:
   SwitchRun(const sim::Plan& plan, const sim::Trace::Sink& sink)
       : plan_(plan),
@@ -75,8 +76,6 @@ class SwitchRun {
       simulation_.crash(stage().server(number));
     }
   }
-  SwitchRun(const SwitchRun&) = delete;
-  SwitchRun& operator=(const SwitchRun&) = delete;
 
   sim::Report play() {
     begin();

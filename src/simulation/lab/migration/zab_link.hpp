@@ -7,6 +7,7 @@
 #include <string>
 
 #include "simulation/lab/migration/stage.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "zookeeper/migrate/live/observer.hpp"
 
 namespace quorate::lab::migration {
@@ -38,15 +39,13 @@ class PositionLink final : public migrate::Link {
   Stage& stage_;
 };
 
-class ZabLink final : public migrate::Link {
+class ZabLink final : public migrate::Link, private Immovable {
  public:
   // This timeout is longer than a Zab election takes, so a link can miss a change of leader.
   static constexpr Time silence_limit = ms(1500);
 
   ZabLink(Stage& stage, LinkEnd& end, const migrate::LinkRequest& request);
   ~ZabLink() override;
-  ZabLink(const ZabLink&) = delete;
-  ZabLink& operator=(const ZabLink&) = delete;
 
   migrate::LinkNews take() override;
   void receive(Id from, const zab::Packet& packet);

@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "simulation/lab/multi_paxos/server.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::lab::multi_paxos {
 namespace {
@@ -186,12 +186,9 @@ std::vector<Named> variants() {
 
 std::unique_ptr<Server> make_server(std::string_view variant, World& world, Id id, const Options& options, Disk& disk,
                                     Ledger& ledger) {
-  for (const WrongServer& wrong : wrong_servers) {
-    if (wrong.name == variant) {
-      return wrong.make(world, id, options, disk, ledger);
-    }
-  }
-  return make_variant<Checked>(world, id, options, disk, ledger);
+  const auto wrong = std::ranges::find(wrong_servers, variant, &WrongServer::name);
+  return wrong != wrong_servers.end() ? wrong->make(world, id, options, disk, ledger)
+                                      : make_variant<Checked>(world, id, options, disk, ledger);
 }
 
 }  // namespace quorate::lab::multi_paxos

@@ -9,7 +9,7 @@
 #include "replicated_log/raft/testing/cluster.hpp"
 #include "simulation/lab/raft/messages.hpp"
 #include "simulation/lab/raft/refusals.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::lab::raft_lab {
 namespace {

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <variant>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -15,19 +15,18 @@
 #include "simulation/sim/cluster/tcp_connection.hpp"
 #include "simulation/sim/kernel/alarm.hpp"
 #include "simulation/sim/kernel/clock.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::sim {
 
 // The sockets, name lookups and clocks of one simulated process. It also records what the process has read, for the
 // checkers, and checks that an older connection never replaces a newer one.
-class Transport final : public host::Transport {
+class Transport final : public host::Transport, private Immovable {
  public:
   // Listens on one of the machine's two host names. When events are pending, `on_events` runs in a new scheduler step.
   Transport(const Surroundings& around, NodeId machine, bool is_second_host, const Clock& clock,
             std::function<void()> on_events);
   ~Transport() override;
-  Transport(const Transport&) = delete;
-  Transport& operator=(const Transport&) = delete;
 
   // Replaces `into` with the events that have happened. Like epoll, it does not keep their order.
   void take_events(std::vector<host::TransportEvent>& into);

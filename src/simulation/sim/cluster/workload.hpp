@@ -11,16 +11,14 @@
 
 #include "simulation/sim/checkers/report.hpp"
 #include "simulation/sim/cluster/server.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/base/ids.hpp"
 
 namespace quorate::sim {
 
-class Workload {
+class Workload : private Immovable {
  public:
-  Workload() = default;
   virtual ~Workload() = default;
-  Workload(const Workload&) = delete;
-  Workload& operator=(const Workload&) = delete;
 
   // Servers are created first, in the order of their ids. They outlive the workload.
   virtual std::unique_ptr<Server> make_server(NodeId id, raft::Configuration& founding, bool is_founder,

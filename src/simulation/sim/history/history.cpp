@@ -7,6 +7,7 @@
 
 #include "support/base/display/pasted_text.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 
 namespace quorate::sim {
@@ -223,11 +224,7 @@ std::string describe(const History& history, const Operation& operation) {
 }
 
 std::string describe(const History& history) {
-  std::string text;
-  for (const Operation& operation : history.operations()) {
-    text += describe(history, operation) + "\n";
-  }
-  return text;
+  return list_of(history.operations(), [&](const Operation& each) { return describe(history, each) + "\n"; }, "");
 }
 
 Result<History> parse_history(std::string_view text) {

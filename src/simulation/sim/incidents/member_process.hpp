@@ -11,6 +11,7 @@
 #include "replicated_log/host/startup/opened_data.hpp"
 #include "simulation/sim/cluster/transport.hpp"
 #include "simulation/sim/kernel/alarm.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "zookeeper/history/recorder.hpp"
 #include "zookeeper/journal/journal.hpp"
 #include "zookeeper/replica/front/front.hpp"
@@ -25,14 +26,13 @@ inline constexpr const char* super_secret = "super:secret";
 class MemberProcess final : private host::DiskEnvironment,
                             private host::MemberEnvironment,
                             private host::MemberApplication,
-                            private host::MemberObserver {
+                            private host::MemberObserver,
+                            private Immovable {
  public:
   // `on_end` is called when the member wants to stop or restart. It may destroy this object.
   MemberProcess(const Surroundings& around, const Clock& clock, const host::PeerOptions& options, host::OpenedData data,
                 tree::Tree tree, std::function<void()> on_end);
   ~MemberProcess() override { tasks_.clear(); }
-  MemberProcess(const MemberProcess&) = delete;
-  MemberProcess& operator=(const MemberProcess&) = delete;
 
   // Flushes the log as a clean stop does, and returns what the process would do next.
   host::RestartReason shut_down();

@@ -7,7 +7,7 @@
 #include "simulation/sim/incidents/incident_maker.hpp"
 #include "simulation/sim/incidents/obedient_operator.hpp"
 #include "simulation/sim/plan/quorum_scenarios.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::sim {
 

@@ -9,6 +9,7 @@
 #include "simulation/sim/cluster/network.hpp"
 #include "simulation/sim/incidents/machine.hpp"
 #include "simulation/sim/plan/knobs.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "zookeeper/recovery/rescue.hpp"
 
 namespace quorate::sim::incidents {
@@ -46,12 +47,10 @@ struct Incident {
   [[nodiscard]] QuorumSystem quorums() const;
 };
 
-class Site {
+class Site : private Immovable {
  public:
   Site(const Incident& incident, std::uint64_t seed, const Trace::Sink& sink);
   ~Site() { network_.shut_down(); }
-  Site(const Site&) = delete;
-  Site& operator=(const Site&) = delete;
 
   // Advances the time by up to `milliseconds`, and returns whether `is_done` has become true.
   bool run(std::int64_t milliseconds, const std::function<bool()>& is_done = [] { return false; });

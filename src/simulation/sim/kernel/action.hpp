@@ -9,14 +9,13 @@
 #include <type_traits>
 #include <utility>
 
+#include "support/base/generic/immovable.hpp"
+
 namespace quorate::sim {
 
-class Action {
+class Action : private Immovable {
  public:
-  Action() = default;
   ~Action() { clear(); }
-  Action(const Action&) = delete;
-  Action& operator=(const Action&) = delete;
 
   // Stores `call`, and destroys any previous callable.
   template <class Call>

@@ -6,18 +6,17 @@
 #include <utility>
 
 #include "simulation/sim/kernel/scheduler.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/base/ids.hpp"
 
 namespace quorate::sim {
 
 // A timer that can be rescheduled. Destroying the timer cancels it, which is safe even inside its own callback.
-class Alarm {
+class Alarm : private Immovable {
  public:
   Alarm(Scheduler& scheduler, std::function<void()> ring)
       : state_(std::make_shared<State>(State{.scheduler = &scheduler, .ring = std::move(ring)})) {}
   ~Alarm() { state_->due = never; }
-  Alarm(const Alarm&) = delete;
-  Alarm& operator=(const Alarm&) = delete;
 
   // Sets the time at which the alarm fires, replacing any previous time.
   void set(MonoTime due) {

@@ -6,7 +6,7 @@
 #include "simulation/sim/checkers/majority.hpp"
 #include "simulation/sim/nemesis/nemesis.hpp"
 #include "simulation/sim/plan/quorum_scenarios.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -10,6 +10,7 @@
 
 #include "simulation/sim/recipes/client_driver.hpp"
 #include "simulation/sim/recipes/recipe_checker.hpp"
+#include "support/base/generic/immovable.hpp"
 
 namespace quorate::sim {
 
@@ -39,11 +40,8 @@ struct RecipeStage {
   std::map<std::string, std::uint64_t> goals = {};
 };
 
-class Role {
+class Role : private Immovable {
  public:
-  Role() = default;
-  Role(const Role&) = delete;
-  Role& operator=(const Role&) = delete;
   virtual ~Role() = default;
 
   // At the end of a run, describes what the role is still doing or waiting for. Returns an empty string if it is idle.

@@ -121,13 +121,11 @@ std::optional<std::string> judge_commit(Memory& memory, const View& before, cons
 
 // Checks Log Matching: entries with the same index and term are equal, and so are all entries before them.
 bool logs_match(const std::vector<Mark>& a, const std::vector<Mark>& b) {
-  const std::size_t common = std::min(a.size(), b.size());
-  for (std::size_t i = 0; i < common; ++i) {
-    if (a[i].term == b[i].term && a[i].chain != b[i].chain) {
-      return false;
-    }
-  }
-  return true;
+  const auto agree = [](const Mark& one, const Mark& other) {
+    return one.term != other.term || one.chain == other.chain;
+  };
+  const auto [in_a, in_b] = std::ranges::mismatch(a, b, agree);
+  return in_a == a.end() || in_b == b.end();
 }
 
 bool has_prefix(const Memory& memory, const std::vector<Mark>& log, Index up_to) {

@@ -11,8 +11,8 @@
 
 #include "replicated_log/formats/entry/configuration.hpp"
 #include "support/base/checksum.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::sim::search {
 namespace {

@@ -13,17 +13,13 @@ namespace {
 
 using wire::Opcode;
 
-// RemoveRecursive and ListRecursive are encoded like a delete, with a limit in place of the version.
-std::string path_and_number(const std::string& path, std::int32_t number) {
-  return delete_body(path, number);
-}
-
 std::string body_of(const KeeperRead& read) {
+  // RemoveRecursive and ListRecursive are encoded like a delete, with a limit in place of the version.
   if (read.opcode == Opcode::list_recursive) {
-    return path_and_number(read.path, read.limit);
+    return delete_body(read.path, read.limit);
   }
   const bool is_check = !read.lists_children() && read.opcode != Opcode::exists && read.opcode != Opcode::get_data;
-  std::string body = is_check ? path_and_number(read.path, read.version) : read_body(read.path, read.watches);
+  std::string body = is_check ? delete_body(read.path, read.version) : read_body(read.path, read.watches);
   wire::Writer writer(body);
   if (read.opcode == Opcode::check_stat) {
     write_keeper_stat(writer, read.stat);
@@ -155,7 +151,7 @@ KeeperRequest KeeperRequests::draw_write() {
     case 2:
       return {.opcode = Opcode::remove_recursive,
               .path = path,
-              .body = path_and_number(path, static_cast<std::int32_t>(prng_.below(10)))};
+              .body = delete_body(path, static_cast<std::int32_t>(prng_.below(10)))};
     default:
       return {.opcode = Opcode::set_data, .path = path, .body = set_data_body(path, "set", -1)};
   }

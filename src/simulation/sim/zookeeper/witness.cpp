@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/wire/zookeeper/jute.hpp"
 #include "zookeeper/wire/zookeeper/replies.hpp"

@@ -18,25 +18,6 @@ std::optional<std::string_view> find_field(const std::vector<Field>& fields, std
   return found == fields.end() ? std::nullopt : std::optional<std::string_view>(found->value);
 }
 
-// In a query a plus sign stands for a space.
-bool percent_decode(std::string_view text, bool is_query, std::string& into) {
-  into.clear();
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      into += is_query && text[at] == '+' ? ' ' : text[at];
-      continue;
-    }
-    const std::string_view digits = text.substr(at + 1, 2);
-    const auto byte = parse_number<unsigned char>(digits, 16);
-    if (!byte || digits.size() != 2) {
-      return false;
-    }
-    into += static_cast<char>(*byte);
-    at += 2;
-  }
-  return true;
-}
-
 // Replaces control characters, so that text from a client cannot inject a header.
 void append_header(std::string& head, std::string_view name, std::string_view value) {
   const auto is_control = [](char each) { return static_cast<unsigned char>(each) < 0x20 || each == 0x7f; };

@@ -7,8 +7,8 @@
 #include <openssl/x509v3.h>
 #include <vector>
 
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "support/net/tls/subject.hpp"
 #include "support/net/tls/trust_manager.hpp"

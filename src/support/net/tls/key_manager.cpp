@@ -4,7 +4,7 @@
 #include <openssl/ssl.h>
 #include <utility>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::net::tls {
 

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "support/base/ensure.hpp"
+#include "support/base/generic/immovable.hpp"
 #include "support/net/tls/certificate.hpp"
 #include "support/net/tls/subject.hpp"
 
@@ -35,7 +36,7 @@ ThreadBuffers& thread_buffers() {
 
 // OpenSSL never touches the socket. It reads from a buffer that one recv() has filled, and writes records into a buffer
 // that one send() empties. So TLS needs no more system calls than plaintext.
-class Session final : public StreamLayer {
+class Session final : public StreamLayer, private Immovable {
  public:
   explicit Session(ContextPtr context) : context_(std::move(context)), ssl_(::SSL_new(context_->native())) {
     BIO* bio = ::BIO_new(method());
@@ -48,8 +49,6 @@ class Session final : public StreamLayer {
     ::BIO_set_init(bio, 1);
     ::SSL_set_bio(ssl_, bio, bio);
   }
-  Session(const Session&) = delete;
-  Session& operator=(const Session&) = delete;
   ~Session() override { ::SSL_free(ssl_); }
 
   [[nodiscard]] SSL* ssl() const { return ssl_; }

@@ -1,7 +1,6 @@
 #include "zookeeper/admin/cluster/outage_history.hpp"
 
 #include <algorithm>
-#include <ranges>
 
 namespace quorate::admin {
 namespace {
@@ -18,12 +17,8 @@ OutageHistory::OutageHistory(NodeId self, MonoTime started) : self_(self) {
 }
 
 OutageHistory::Period* OutageHistory::open_period(NodeId server) {
-  for (Period& period : std::views::reverse(periods_)) {
-    if (period.server == server) {
-      return period.ended ? nullptr : &period;
-    }
-  }
-  return nullptr;
+  const auto newest = std::ranges::find(periods_.rbegin(), periods_.rend(), server, &Period::server);
+  return newest == periods_.rend() || newest->ended ? nullptr : &*newest;
 }
 
 void OutageHistory::keep_time(MonoTime now) {

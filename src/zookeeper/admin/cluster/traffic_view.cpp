@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/json_writer.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/admin/cluster/hold_view.hpp"

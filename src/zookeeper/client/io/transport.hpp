@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "support/base/generic/immovable.hpp"
 #include "support/base/result.hpp"
 #include "support/net/address.hpp"
 #include "support/net/stream.hpp"
@@ -14,11 +15,9 @@
 namespace quorate::client {
 
 // A socket made by connect_tcp(). While this object lives, the socket is registered to be closed in a forked child.
-class Transport {
+class Transport : private Immovable {
  public:
   explicit Transport(net::Stream stream) : stream_(std::move(stream)) {}
-  Transport(const Transport&) = delete;
-  Transport& operator=(const Transport&) = delete;
   ~Transport();
 
   // The stream can be read and written once establish_stream() has returned true.

@@ -5,8 +5,8 @@
 #include <utility>
 #include <variant>
 
-#include "support/base/collect.hpp"
 #include "support/base/ensure.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/net/clock.hpp"
 #include "zookeeper/client/load/preparation.hpp"
 #include "zookeeper/wire/zookeeper/client/replies.hpp"

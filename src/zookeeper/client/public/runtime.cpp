@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <thread>
 
+#include "support/base/generic/immovable.hpp"
 #include "zookeeper/client/io/callback_queue.hpp"
 #include "zookeeper/client/io/io_loop.hpp"
 #include "zookeeper/client/io/latch.hpp"
@@ -53,11 +54,9 @@ struct WaitState {
   }
 };
 
-class Wait {
+class Wait : private Immovable {
  public:
   explicit Wait(std::shared_ptr<WaitState> shared) : state(std::move(shared)) {}
-  Wait(const Wait&) = delete;
-  Wait& operator=(const Wait&) = delete;
   ~Wait() { state->end(); }
 
   std::shared_ptr<WaitState> state;

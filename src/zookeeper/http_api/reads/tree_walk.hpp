@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "support/base/generic/immovable.hpp"
 #include "support/base/ids.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/http_api/host.hpp"
@@ -33,14 +34,12 @@ class SliceTimer {
 // A depth-first walk below a znode that can pause, while the tree changes. It lists only znodes that the caller may
 // read. A complete walk has visited every znode that existed throughout. Its position is a znode: if that is deleted
 // during a pause, the walk starts again, and after `restarts_max` times it ends incomplete.
-class TreeWalk {
+class TreeWalk : private Immovable {
  public:
   static constexpr int restarts_max = 8;
 
   TreeWalk(std::string root, Caller caller);
   virtual ~TreeWalk() = default;
-  TreeWalk(const TreeWalk&) = delete;
-  TreeWalk& operator=(const TreeWalk&) = delete;
 
   // Returns true if the time slice has ended with work left.
   bool advance(const tree::Tree& tree, SliceTimer& timer);

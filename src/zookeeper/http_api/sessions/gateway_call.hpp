@@ -8,6 +8,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "support/base/generic/immovable.hpp"
 #include "zookeeper/http_api/host.hpp"
 #include "zookeeper/http_api/routes/api_call.hpp"
 #include "zookeeper/http_api/sessions/session_status.hpp"
@@ -18,7 +19,7 @@ namespace quorate::http_api {
 
 // One HTTP request that the Gateway carries out in a client session. If the connection ends before the answer, the call
 // is stopped, and may be started again on a new one. HTTP thread only.
-class GatewayCall {
+class GatewayCall : private Immovable {
  public:
   // What the audit log says of a call. Nothing is logged if `operation` is empty.
   struct Subject {
@@ -29,8 +30,6 @@ class GatewayCall {
   // Without a token, the call runs in a session that all requests of the same login and address share.
   GatewayCall(Host& host, ApiCall request, std::optional<SessionToken> token, Subject subject);
   virtual ~GatewayCall() = default;
-  GatewayCall(const GatewayCall&) = delete;
-  GatewayCall& operator=(const GatewayCall&) = delete;
 
   // `session` is connected. Work that begins outside of its callbacks must call `wake` afterwards.
   virtual void start(client::Session& session, const std::function<void()>& wake) = 0;

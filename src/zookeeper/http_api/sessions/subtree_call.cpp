@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/http_api/reads/subtree_export.hpp"
 #include "zookeeper/tree/acl/acl.hpp"

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "support/base/generic/immovable.hpp"
 #include "zookeeper/migrate/live/attempt.hpp"
 #include "zookeeper/migrate/live/verifier.hpp"
 
@@ -25,7 +26,7 @@ struct Check {
   std::string text;  // The check's result for the operator, with advice if it has failed.
 };
 
-class Coordinator {
+class Coordinator : private Immovable {
  public:
   struct KnownSealer {
     SealerReport report;  // The latest report, without its `remains`.
@@ -52,8 +53,6 @@ class Coordinator {
 
   // The replica must be a ready leader. Destroy this object when it stops leading.
   Coordinator(FollowSettings settings, replica::Replica& replica, LinkOpener open, MonoTime now);
-  Coordinator(const Coordinator&) = delete;
-  Coordinator& operator=(const Coordinator&) = delete;
 
   // Call it in every event loop iteration. Returns true if the loop should run again without waiting.
   bool turn(MonoTime now);

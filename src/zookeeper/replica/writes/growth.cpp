@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 
 namespace quorate::replica {
 namespace {

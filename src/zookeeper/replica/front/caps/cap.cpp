@@ -40,23 +40,6 @@ Result<void> check_capped_range(std::string_view target) {
   return {};
 }
 
-std::optional<std::string> unescape_cap_target(std::string_view text) {
-  std::string target;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      target += text[at];
-      continue;
-    }
-    const std::optional<std::string> byte = hex_to_bytes(text.substr(at + 1, 2));
-    if (!byte || byte->empty()) {
-      return std::nullopt;
-    }
-    target += *byte;
-    at += 2;
-  }
-  return target;
-}
-
 std::optional<CapRates> parse_cap_rates(std::string_view data) {
   CapRates rates;
   for (data = trimmed(data); !data.empty(); data = trimmed(data)) {
@@ -74,15 +57,15 @@ std::optional<CapRates> parse_cap_rates(std::string_view data) {
 Result<Cap> parse_cap(const CapZnode& znode) {
   std::string_view rest = std::string_view(znode.name).substr(std::min(cap_name_prefix.size(), znode.name.size()));
   const auto* scope = std::ranges::find(cap_scope_names, take_field(rest, ':'));
-  const std::optional<std::string> target = unescape_cap_target(rest);
-  if (scope == cap_scope_names.end() || !target) {
+  std::string target;
+  if (scope == cap_scope_names.end() || !percent_decode(rest, /*is_query=*/false, target)) {
     return failure(ErrorCode::invalid, "its name is not of the form limit:SCOPE:TARGET");
   }
   const std::optional<CapRates> rates = parse_cap_rates(znode.data);
   if (!rates) {
     return failure(ErrorCode::invalid, "its data is not of the form requests=N bytes=N sessions=N");
   }
-  Cap cap{.scope = static_cast<CapScope>(scope - cap_scope_names.begin()), .target = *target, .rates = *rates};
+  Cap cap{.scope = static_cast<CapScope>(scope - cap_scope_names.begin()), .target = target, .rates = *rates};
   if (const Result<void> checked = check_cap(cap); !checked) {
     return std::unexpected(checked.error());
   }

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "support/base/generic/immovable.hpp"
 #include "support/base/ids.hpp"
 #include "zookeeper/replica/front/caps/cap_holds.hpp"
 
@@ -27,11 +28,8 @@ struct CapGrant {
 // caller waits for its portion before asking again, so all callers get equal shares, whichever front they belong to.
 //
 // This class is not thread-safe. To share it between threads, override the virtual functions and add a lock.
-class CapBudgets {
+class CapBudgets : private Immovable {
  public:
-  CapBudgets() = default;
-  CapBudgets(const CapBudgets&) = delete;
-  CapBudgets& operator=(const CapBudgets&) = delete;
   virtual ~CapBudgets() = default;
 
   // Takes `wanted` tokens if the bucket has that many. Otherwise takes all available tokens, but at least one small

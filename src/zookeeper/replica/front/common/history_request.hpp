@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "zookeeper/replica/common/mailbox.hpp"
 #include "zookeeper/tree/common/status.hpp"
 #include "zookeeper/tree/common/types.hpp"

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "support/base/generic/immovable.hpp"
 #include "zookeeper/tree/tree.hpp"
 
 namespace quorate::replica {
@@ -15,7 +16,7 @@ namespace quorate::replica {
 // The result is the directory as of the last slice. New children come last, so they do not disturb the listing. A
 // deletion may invalidate the names collected so far. The listing is then redone without slicing, so that it always
 // finishes.
-class SlicedListing {
+class SlicedListing : private Immovable {
  public:
   // Smaller directories are listed at once.
   static constexpr std::size_t slice_names = 8192;
@@ -23,8 +24,6 @@ class SlicedListing {
   // `total_bytes` counts the memory of all listings of a front. This one adds its share while it exists.
   SlicedListing(const tree::ZnodeView& directory, std::shared_ptr<std::size_t> total_bytes);
   ~SlicedListing() { *total_bytes_ -= reserved_bytes_; }
-  SlicedListing(const SlicedListing&) = delete;
-  SlicedListing& operator=(const SlicedListing&) = delete;
 
   // Whether the names collected so far are still valid: the znode was not re-created, and no child was deleted.
   // `directory` is the znode's current state.
