@@ -318,6 +318,10 @@ def make(options, name, stack):
         fill_imports(options, server, "/in-log")
     if options.erased and not options.release:
         fill_erasures(members)
+    if options.release == 7:  # That release does not store whether its history was on, so what its journal lacks is a gap (H-313).
+        owner.set("/empty", b"the journal has all")
+        waiting.until(lambda: all(servers.files_hold(member.data.glob("history/*.journal"), b"the journal has all") for member in members),
+                      60, "the journal is written")
     if options.recycled:
         waiting.until(lambda: owner.set("/missing", b"") and segments.newest_segment(server).stat().st_size % 2, 60,
                       "a segment is recycled", every=0)

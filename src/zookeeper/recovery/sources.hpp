@@ -51,6 +51,5 @@ struct Side {
 [[nodiscard]] bool is_outdated_directory(const ServerReport& report, const ServerReports& reports);
 
 [[nodiscard]] const ServerReport& report_at(const ServerReports& reports, NodeId server);
-[[nodiscard]] bool has_id(const std::vector<NodeId>& ids, NodeId id);
 
 }  // namespace quorate::recovery

@@ -42,7 +42,8 @@ std::unique_ptr<HistoryFiles> open_history_files(const HistoryConfig& config, st
   // A server that has diverged may have recorded wrong values.
   const bool is_resyncing =
       raw(last) == 0 && storage::has_set_aside(directory) && !host::find_recent_healing(directory, net::wall_now());
-  const bool keeps_all = replica.core().repair().is_active() || is_resyncing;
+  // The switch of a live migration renumbers the zxids, so the log's last zxid is unknown until that entry is replayed.
+  const bool keeps_all = replica.core().repair().is_active() || is_resyncing || !replica.service().owns_tree();
   return std::make_unique<HistoryFiles>(directory.disk(), journal,
                                         keeps_all ? journal::Journal::keep_all : raw(replica.zxid_of(last)), inbox);
 }
