@@ -7,7 +7,6 @@
 
 #include "replicated_log/host/common/split_risk.hpp"
 #include "replicated_log/storage/directory/data_directory.hpp"
-#include "support/base/collect.hpp"
 #include "support/base/display/shell_word.hpp"
 #include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"

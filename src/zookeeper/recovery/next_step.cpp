@@ -7,7 +7,7 @@
 
 #include "replicated_log/host/common/copy_rules.hpp"
 #include "replicated_log/raft/common/quorum.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "zookeeper/recovery/observer_choice.hpp"
 #include "zookeeper/recovery/repeated_abort.hpp"
 

@@ -14,7 +14,7 @@
 #include "programs/server/startup/start.hpp"
 #include "replicated_log/host/common/report_exchange.hpp"
 #include "replicated_log/storage/posix_disk.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "support/net/clock.hpp"
 #include "zookeeper/client/load/channel.hpp"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <fmt/format.h>
 
-#include "support/base/collect.hpp"
 #include "support/base/generic/collect.hpp"
 
 namespace quorate::sim::incidents {

@@ -5,7 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "replicated_log/storage/whole_file.hpp"
-#include "support/base/collect.hpp"
+#include "support/base/generic/collect.hpp"
 #include "zookeeper/recovery/accept_loss.hpp"
 #include "zookeeper/recovery/advice.hpp"
 #include "zookeeper/recovery/report_text.hpp"
