@@ -38,7 +38,10 @@ test("the rules are those of the commands", async () => {
     visibleName: name,
     visibleMessage: message,
   } = await import(`data:text/javascript;base64,${script.toString("base64")}`);
-  for (const line of readFileSync(new URL("../../src/support/base/display/testdata/visible.tsv", import.meta.url), "utf8")
+  for (const line of readFileSync(
+    new URL("../../src/support/base/display/testdata/visible.tsv", import.meta.url),
+    "utf8",
+  )
     .trimEnd()
     .split("\n")) {
     const [rule, hex, shown] = line.split("\t");

@@ -47,10 +47,7 @@ export function Members({ cluster, onChange }: { cluster: Cluster; onChange: () 
   const { withLogin } = useLogin();
   const [successor, setSuccessor] = useState<string>();
   const mayLead = (member: Member): boolean =>
-    cluster.leader !== null &&
-    member.id !== cluster.leader &&
-    member.voter &&
-    member.status === "up";
+    cluster.leader !== null && member.id !== cluster.leader && member.voter && member.status === "up";
   const columns: Column<Member>[] = [
     {
       title: "Member",

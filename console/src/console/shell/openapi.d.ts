@@ -634,7 +634,7 @@ export interface paths {
         put?: never;
         /**
          * Set the cluster's time to what the voters' clocks show
-         * @description The login must be allowed to write /zookeeper/config. Errors: Refused (the clocks disagree, or a member lacks feature level 8), Unavailable (there is no leader), and Timeout after 10 s.
+         * @description The login must be allowed to write /zookeeper/config. Errors: Refused (the clocks disagree, or a member holds back an upgrade), Unavailable (there is no leader), and Timeout after 10 s.
          */
         post: operations["postTimeCorrect"];
         delete?: never;
@@ -850,11 +850,9 @@ export interface components {
             addresses: components["schemas"]["AddressTraffic"][];
             /** @description Null if the login may not see them. */
             identities: components["schemas"]["IdentityTraffic"][] | null;
-            /** @description Members whose release counts only requests, and only 100 sessions for groups. */
-            requests_only: string[];
             /** @description Null if the login may not read /zookeeper/config. */
             caps: components["schemas"]["Cap"][] | null;
-            /** @description Delayed in the last 10 s. A member lists at most 16 a cap and 50 in all, from 0.3.0 on. */
+            /** @description Delayed in the last 10 s. A member lists at most 16 a cap and 50 in all. */
             held: components["schemas"]["Hold"][];
         };
         Hold: {
@@ -1265,9 +1263,9 @@ export interface components {
             memory_size_bytes?: number;
             /**
              * Format: int64
-             * @description The process's resident memory. A member older than 0.7.0 lacks it.
+             * @description The process's resident memory.
              */
-            resident_bytes?: number;
+            resident_bytes: number;
             /**
              * Format: int64
              * @description What counts against treeMemoryLimitInMb.
@@ -1280,9 +1278,9 @@ export interface components {
             tree_limit_bytes: number;
             /**
              * Format: int64
-             * @description Null if no backup came from this member. A member older than 0.7.0 lacks it.
+             * @description Null if no backup came from this member.
              */
-            backup_age_ms?: number | null;
+            backup_age_ms: number | null;
         };
         Disk: {
             /** @description dataDir, or dataLogDir if that is on another file system. */
@@ -1368,11 +1366,8 @@ export interface components {
             address: string | null;
             console_url: string | null;
             voter: boolean;
-            /**
-             * @description older_release is 0.1.0.
-             * @enum {string}
-             */
-            status: "up" | "down" | "not_answering" | "older_release";
+            /** @enum {string} */
+            status: "up" | "down" | "not_answering";
             /** @enum {string|null} */
             role: "leader" | "follower" | "candidate" | "observer" | "learner" | "standalone" | null;
             /** @description A sentence. */
@@ -1442,10 +1437,11 @@ export interface components {
              * @description The undo is atomic if this is 1.
              */
             requests: number;
+            /** @description Always false. */
             raises_level: boolean;
             /**
              * Format: int64
-             * @description The feature level afterwards.
+             * @description The cluster's feature level.
              */
             level: number;
             /** @description The changes that it takes back, in words. */
@@ -1617,7 +1613,7 @@ export interface components {
             differences: components["schemas"]["UndoDifference"][];
             /** @description False if sequence counters could not be raised. */
             counters_restored: boolean;
-            /** @description Sentences, for example that the feature level has risen. */
+            /** @description Sentences, for example that a check was not atomic. */
             warnings: string[];
             /** @description False if the result could not be read. The differences are then the plan's. */
             checked: boolean;
@@ -1637,7 +1633,7 @@ export interface components {
             more: boolean;
             /** Format: int64 */
             gaps: number;
-            /** @description An ACL or history.exclude hides a change or a value. */
+            /** @description An ACL, history.exclude or history.showRemovedTo hides a change or a value. */
             incomplete: boolean;
         };
         HistoryRow: {
@@ -1959,7 +1955,7 @@ export interface components {
             /** @description An answer may have none and still advance. */
             changes: components["schemas"]["Change"][];
             /**
-             * @description not_kept: this server lacks the changes up to next_zxid.
+             * @description not_kept: the changes up to next_zxid are missing or withheld.
              * @enum {string}
              */
             state: "more" | "at_end" | "not_kept";
@@ -1970,7 +1966,7 @@ export interface components {
              * @description Not 0 if the answer ends within a transaction.
              */
             next_ordinal: number;
-            /** @description An ACL or history.exclude hides a change or a value. */
+            /** @description An ACL, history.exclude or history.showRemovedTo hides a change or a value. */
             incomplete: boolean;
             /** @description The server has no leader or is catching up, so others may have later changes. */
             stale: boolean;
@@ -2126,7 +2122,7 @@ export interface components {
         Imported: {
             /** @description False if sequence counters could not be raised. */
             counters_restored: boolean;
-            /** @description Sentences, for example that the feature level has risen. */
+            /** @description Sentences, for example that a check was not atomic. */
             warnings: string[];
             /** Format: int64 */
             creates: number;
@@ -2157,7 +2153,7 @@ export interface components {
         Moved: {
             /** @description False if sequence counters could not be raised. */
             counters_restored: boolean;
-            /** @description Sentences, for example that the feature level has risen. */
+            /** @description Sentences, for example that a check was not atomic. */
             warnings: string[];
             /** Format: int64 */
             creates: number;
@@ -2177,7 +2173,7 @@ export interface components {
         Copied: {
             /** @description False if sequence counters could not be raised. */
             counters_restored: boolean;
-            /** @description Sentences, for example that the feature level has risen. */
+            /** @description Sentences, for example that a check was not atomic. */
             warnings: string[];
             /** Format: int64 */
             creates: number;
@@ -2220,7 +2216,7 @@ export interface components {
         AclChanged: {
             /** @description False if sequence counters could not be raised. */
             counters_restored: boolean;
-            /** @description Sentences, for example that the feature level has risen. */
+            /** @description Sentences, for example that a check was not atomic. */
             warnings: string[];
             zxid?: string;
             /** @description False if the czxid was compared before the write, and not as a part of it. */
@@ -2792,7 +2788,7 @@ export interface operations {
                      * @description The version that the znode must have; -1 matches any.
                      */
                     version: number;
-                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write, and may raise the feature level. If it cannot be atomic, the answer has a warning. */
+                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. */
                     czxid?: string;
                 };
             };
@@ -2827,7 +2823,7 @@ export interface operations {
                      * @description The version that the znode must have; -1 matches any.
                      */
                     version: number;
-                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write, and may raise the feature level. If it cannot be atomic, the answer has a warning. */
+                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. */
                     czxid?: string;
                     /**
                      * Format: int64
@@ -2879,7 +2875,7 @@ export interface operations {
                          * @description The version that the znode must have; -1 matches any. It cannot be combined with op=create.
                          */
                         version?: number;
-                        /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write, and may raise the feature level. If it cannot be atomic, the answer has a warning. It cannot be combined with op=create. */
+                        /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. It cannot be combined with op=create. */
                         czxid?: string;
                         /**
                          * @description The kind of znode. An ephemeral one needs a session. It needs op=create.
@@ -3224,7 +3220,7 @@ export interface operations {
                      * @description The aversion that the znode must have; -1 matches any.
                      */
                     version: number;
-                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write, and may raise the feature level. If it cannot be atomic, the answer has a warning. */
+                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. */
                     czxid?: string;
                     /**
                      * @description Replace the ACLs below it too, one by one and children first. Nothing is changed unless the caller may administer every znode.
@@ -3339,13 +3335,18 @@ export interface operations {
                     path: string;
                     /** @description The new path. It must not exist, and its parent must. */
                     to: string;
-                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write, and may raise the feature level. If it cannot be atomic, the answer has a warning. */
+                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. */
                     czxid?: string;
                     /**
                      * @description A new znode gets the ACL of its parent.
                      * @default false
                      */
                     no_acl?: boolean;
+                    /**
+                     * @description Accept a new path that grants guard less. Otherwise the error is LessGuarded.
+                     * @default false
+                     */
+                    drop_protection?: boolean;
                     /**
                      * @description Make the same checks without changing a znode. It needs a quorum too.
                      * @default false
@@ -3381,13 +3382,18 @@ export interface operations {
                     path: string;
                     /** @description The new path. It must not exist, and its parent must. */
                     to: string;
-                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write, and may raise the feature level. If it cannot be atomic, the answer has a warning. */
+                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. */
                     czxid?: string;
                     /**
                      * @description A new znode gets the ACL of its parent.
                      * @default false
                      */
                     no_acl?: boolean;
+                    /**
+                     * @description Accept a new path that grants guard less. Otherwise the error is LessGuarded.
+                     * @default false
+                     */
+                    drop_protection?: boolean;
                     /**
                      * @description Make the same checks without changing a znode. It needs a quorum too.
                      * @default false

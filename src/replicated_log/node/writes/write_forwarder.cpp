@@ -171,6 +171,7 @@ void WriteForwarder::accept(formats::StreamWrites&& writes, std::vector<formats:
 }
 
 void WriteForwarder::forward(NodeId leader, Term term, std::vector<formats::PeerEnvelope>& out) {
+  own_.close_batch();  // A server that has just begun to serve may have queued a raise since propose().
   while (own_.waiting() > 0 && own_.under_way_bytes() < stream_window_bytes) {
     formats::StreamWrites writes{.term = term, .stream = own_.id(), .first = own_.next(), .commands = {}};
     std::size_t bytes = 0;
