@@ -68,7 +68,8 @@ class Campaign(unittest.TestCase):
 
     def test_starts_again_only_if_a_simulated_source_has_changed(self):
         calls = self.run_campaign()[2]
-        for name in ("src/replicated_log/raft/core_test.cpp", "src/replicated_log/raft/testing/cluster.cpp", "src/programs/cli/main.cpp"):
+        for name in ("src/replicated_log/raft/core_test.cpp", "src/replicated_log/raft/testing/cluster.cpp",
+                     "src/programs/cli/main.cpp"):
             self.write(name, "new")
         self.assertEqual(self.run_campaign()[2], [])
         self.write("src/replicated_log/raft/core.cpp", "fixed")

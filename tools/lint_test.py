@@ -16,7 +16,8 @@ CASES = [
     ("tools/planted.py", UNTYPED, "missing a type annotation"),
     ("test/planted.py", UNTYPED, None),
     ("packaging/planted", "#!/bin/sh\nrm $1\n", "SC2086"),
-    ("src/support/base/planted_test.cpp", "double half(int a) { return 1.0 * (a / 2); }\n", "bugprone-integer-division"),
+    ("src/support/base/planted_test.cpp", "double half(int a) { return 1.0 * (a / 2); }\n",
+     "bugprone-integer-division"),
 ]
 
 

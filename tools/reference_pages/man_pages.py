@@ -1,4 +1,7 @@
-"""Reads the man pages of `quorate generate man`. It knows only the roff that src/programs/cli/manual/man_page.cpp writes."""
+"""Reads the man pages of `quorate generate man`.
+
+It knows only the roff that src/programs/cli/manual/man_page.cpp writes.
+"""
 
 import dataclasses
 import pathlib

@@ -12,7 +12,7 @@ quorate_component(sim_http COLD PRELUDE member FILES http)
 quorate_component(sim_routine PRELUDE member FILES routine)
 quorate_component(sim_programs PRELUDE member)
 
-list(FILTER module_tests EXCLUDE REGEX "^sim/storage_tests/")  # They are part of storage_test.
+list(FILTER module_tests EXCLUDE REGEX "/storage_tests/")  # They are part of storage_test.
 quorate_test_batch(bootstrap history/proposed_order_test.cpp)
 quorate_tests(PRELUDE member
   LONG explore.*every_invariant* World.* Timing.* FoundingProgram.one_cluster* *.small_histories_are_judged* Linearizability.*

@@ -50,7 +50,7 @@ quorate::Result<Rescued> write_rescued(const Settings& settings, const Maker& ma
       .id = paxos::restored_cluster_id(backup, host::true_random()),
       .voter = {.id = settings.start.node, .incarnation = {.high = host::true_random(), .low = host::true_random()}},
       .time = net::wall_now()};
-  const auto write = [&](node::Node& node, const formats::SnapshotHeader& header) {
+  const auto write = [&](node::Node& node, const formats::SnapshotHeader& header, std::uint64_t /*additions*/) {
     return host::write_restored(content_format, directory.disk(), path, node, header, backup);
   };
   if (const auto written = write_first_state(host, state, std::move(stored), cluster, write); !written) {

@@ -96,7 +96,8 @@ TEST(peer_acceptor, evicts_the_oldest_pending_link_beyond_the_limit) {  // R-801
   listeners.push_back(any_listener());
   const net::Address address = listeners.front().address();
   SocketTransport transport(parts.poller, std::move(listeners));
-  PeerAcceptor acceptor(parts.config, parts.clock, transport, parts.table, parts.stats);
+  PeerDialer dialer(parts.config, parts.clock, transport, parts.table, parts.stats);
+  PeerAcceptor acceptor(parts.config, parts.clock, transport, parts.table, dialer, parts.stats);
   std::vector<net::Stream> clients;
   clients.reserve(33);
   for (int count = 0; count < 33; ++count) {

@@ -9,6 +9,7 @@
 
 #include "zookeeper/history/pages.hpp"
 #include "zookeeper/history/testing/recorded.hpp"
+#include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/tree/common/session_ids.hpp"
 
 namespace quorate::history {

@@ -124,14 +124,10 @@ TEST_F(SealersOrders, claims_no_stop_after_the_take_over_without_evidence) {  //
   EXPECT_EQ(order(Phase::done, 1), Sealer::Next::finished);
 }
 
-TEST(SealersReport, of_the_first_release_is_recognized) {
+TEST(SealersReport, of_another_version_is_refused) {
   const std::string bytes = encode_report({.server = 2, .position = {.zxid = 5}});
   EXPECT_EQ(decode_report(bytes)->position.zxid, 5);
-  EXPECT_FALSE(decode_report(bytes)->is_outdated);
-  constexpr std::size_t added_bytes = 10;
-  const std::optional<SealerReport> old = decode_report("\1" + bytes.substr(1, bytes.size() - 1 - added_bytes));
-  ASSERT_TRUE(old);
-  EXPECT_TRUE(old->is_outdated);
+  EXPECT_FALSE(decode_report("\1" + bytes.substr(1)));
 }
 
 }  // namespace
