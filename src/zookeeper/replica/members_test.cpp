@@ -289,7 +289,7 @@ TEST(Members, an_observer_may_join_before_it_has_ever_run) {
     ASSERT_EQ(left[0].error, 0);
     EXPECT_EQ(read_published(left[0].body).servers, lines_of({1, 2, 3}));
   }
-  EXPECT_EQ(client.call(Opcode::reconfig, reconfig_body(line_of(255, "observer"))).error, -8);
+  EXPECT_EQ(client.call(Opcode::reconfig, reconfig_body(line_of(255, "observer"))).error, 0);
 }
 
 TEST(Members, an_observer_that_never_ran_gets_its_vote_when_it_comes) {

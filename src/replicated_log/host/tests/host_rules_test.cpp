@@ -235,11 +235,13 @@ TEST(HostRules, a_snapshot_of_a_wrong_state_is_not_kept) {  // R-127
   HostMachine machine(1, 1, 1);
   machine.write(7);
   machine.settle(/*wants_snapshot=*/true);
-  ASSERT_TRUE(machine.disk.holds(storage::snapshot_path(machine.files->directory(), Index{3})));
+  const Index sound = machine.member->applied();
+  ASSERT_TRUE(machine.disk.holds(storage::snapshot_path(machine.files->directory(), sound)));
   machine.write(8);
+  ASSERT_EQ(machine.member->applied(), next(sound));
   machine.application.is_wrong = true;
   machine.settle(/*wants_snapshot=*/true);
-  EXPECT_FALSE(machine.disk.holds(storage::snapshot_path(machine.files->directory(), Index{4})));
+  EXPECT_FALSE(machine.disk.holds(storage::snapshot_path(machine.files->directory(), next(sound))));
   EXPECT_TRUE(machine.member->has_diverged());
 }
 

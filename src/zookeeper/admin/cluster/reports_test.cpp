@@ -126,10 +126,11 @@ TEST(traffic_sum, ranks_groups_in_each_order_and_counts_a_client_once_for_each_i
   EXPECT_EQ(report.identities[2].name, "");
 }
 
-TEST(traffic_view, groups_the_sessions_of_a_member_that_counts_only_requests) {
-  const ClientReport client{.session = SessionId{5}, .address = "[::1]:4000", .identities = "digest:carol"};
-  const Report older{.clients = {client}, .traffic = {.sessions = {{SessionId{5}, {.reads = 7}}}}};
-  const Survey survey{.members = {{.server = NodeId{3}, .report = older}}};
+TEST(traffic_view, shows_identities_only_to_those_who_may_see_them) {
+  TrafficSum sum;
+  sum.add({.operation = "getData", .ip = "::1", .identities = "digest:carol"}, 0, {.reads = 7});
+  const Survey survey{
+      .members = {{.server = NodeId{3}, .report = Report{.traffic = sum.busiest(5, TrafficOrder::cost)}}}};
   const auto json_for = [&survey](bool sees_identities) {
     return traffic_json(survey, 1000, 5, TrafficOrder::cost, {.sees_identities = sees_identities, .sees_path = {}})
         .finish();

@@ -319,8 +319,10 @@ struct Testbed::World {
 
   World(std::uint64_t its_seed, bool has_history, std::uint32_t pinned_level)
       : seed(its_seed),
-        server(
-            {.front = front_config(has_history), .switches = {.extended_types = true}, .pinned_level = pinned_level}),
+        server({.front = front_config(has_history),
+                .switches = {.extended_types = true},
+                .feature_level = pinned_level == 0 ? formats::base_feature_level : formats::first_feature_level,
+                .pinned_level = pinned_level}),
         recorder({}, server.replica.zxid_of(server.replica.applied()), server.wall, std::nullopt) {
     if (has_history) {
       server.replica.record_changes(recorder);

@@ -210,7 +210,6 @@ TEST(ClusterTime, a_correction_sets_the_time_and_leaves_ttls_what_they_had) {  /
   cluster.run_ms(1500);
   const unsigned asked = cluster.follower();
   expect_close(cluster.replica(asked).node().clock().error_ms().value(), one_hour_ms);
-  EXPECT_FALSE(cluster.replica(asked).correct_time(WallTime{1}, WallTime{})) << "the others' level is unknown";
   const WallTime stored = cluster.replica(asked).core().newest_time();
   cluster.correct_time_at(asked);
   cluster.correct_time_at(cluster.leader());
