@@ -1,5 +1,7 @@
 """A recovery carries over the restrictions that it knows (A-308), and an export does not drop them unasked (A-309)."""
 
+import base64
+import hashlib
 import shutil
 
 from harness import protocol, servers, waiting
@@ -13,29 +15,36 @@ from harness.obedient import Operator
 from harness.parallel import run_together
 
 NO_AUTH = -102
+TEAM = "digest:team:" + base64.b64encode(hashlib.sha1(b"team:password").digest()).decode()
 
 
 def access(options, server, *lines):
     return "".join(run_at(options, server, "access", *line.split()) for line in lines)
 
 
+def fill(options, server):
+    synced(server).create("/keys", b"secret")
+    access(options, server, "close /vault")
+
+
 def restrict(options, server):
     access(options, server, "revoke digest:alice", "close /keys", "revoke sasl:back", "reinstate sasl:back",
-           "grant sasl:new read /keys")
+           "grant sasl:heir read /keys", "grant sasl:new read /vault")
 
 
 def is_restricted(options, server):
     server.wait_until_serving(60)
     same(protocol.opened(server.port).get("/keys").error, NO_AUTH, "a stranger's read")
     rules = access(options, server, "list")
-    check("digest:alice" in rules and "sasl:back" not in rules and "sasl:new" not in rules, rules)
+    says(rules, "digest:alice", "sasl:heir")  # The kept rules let everybody read /keys, but nobody /vault.
+    check("sasl:back" not in rules and "sasl:new" not in rules, rules)
 
 
 def restore_in_place(options, has_journal):
     """The second restore replaces a cluster whose own history has no change of rules."""
     server = open_admin(servers.tested(options, {**SETTINGS, "history.enabled": str(has_journal).lower()})).start()
     try:
-        synced(server).create("/keys", b"secret")
+        fill(options, server)
         run(options, "backup", server.home / "backup", "--admin", admin_of(server), *SUPER)
         restrict(options, server)
         for attempt in range(3):
@@ -43,7 +52,7 @@ def restore_in_place(options, has_journal):
             said = run(options, "restore", server.home / "backup", server.data, "--set-aside")
             is_restricted(options, server.start())
             says(said, "These are carried over", "revoked digest:alice", "closed /keys")
-            check(attempt > 0 or not has_journal or "quorate access grant sasl:new read /keys" in said, said)
+            check(attempt > 0 or not has_journal or "quorate access grant sasl:new read /vault" in said, said)
     finally:
         server.destroy()
 
@@ -53,7 +62,7 @@ def restored_servers_disagree(options):
     cluster = Cluster(options, settings=QUICK)
     first = open_admin(cluster.members[1])
     with running(cluster):
-        synced(first).create("/keys", b"secret")
+        fill(options, first)
         run(options, "backup", first.home / "backup", "--admin", admin_of(first), *SUPER)
         restrict(options, first)
         for server in cluster:
@@ -74,7 +83,7 @@ def restored_servers_disagree(options):
 def accepted_loss(options):
     with running(Cluster(options, settings={**QUICK, "history.enabled": "true"})) as cluster:
         first = cluster.members[1]
-        synced(first).create("/keys", b"secret")
+        fill(options, first)
         synced(first).create("/lost", HOLDER)
         restrict(options, first)
         for server in cluster:
@@ -105,11 +114,11 @@ def export(options):
             synced(server).create(path)
         access(options, server, "operator sasl:boss", "close /absent", "grant anyone write /open")
         check("warning" not in exported(), "a warning although nothing becomes open")
-        access(options, server, "grant sasl:team write /pay")
-        run_at(options, server, "acl", "/pay", "sasl:team:cdrwa")
+        access(options, server, f"grant {TEAM} write /pay")
+        run_at(options, server, "acl", "/pay", f"{TEAM}:cdrwa")
         says(exported(code=1), "the ACL of /pay/card admits anyone", "--drop-protection")
         says(exported("--drop-protection"), "will not enforce", "/pay/card")
-        run_at(options, server, "acl", "/pay/card", "sasl:team:r")
+        run_at(options, server, "acl", "/pay/card", f"{TEAM}:r")
         exported()
         access(options, server, "revoke digest:alice")
         says(exported(code=1), "digest:alice is revoked")

@@ -317,7 +317,7 @@ def files_as_editors_save_them(site):
                      "--tls-cert", saved("alice.crt", text_of(site.alice.certificate), "utf-16"))
     for key, text in (("location", text_of(site.own.pem)), ("passwordPath", PASSWORD)):
         said = site.check_config({"secureClientPort": servers.free_port(), "ssl.keyStore.location": site.own.pem,
-                                  f"ssl.keyStore.{key}": saved(key, text, "utf-32")}, 2)
+                                  "ssl.clientAuth": "none", f"ssl.keyStore.{key}": saved(key, text, "utf-32")}, 2)
         check("NUL bytes" in said, said)
 
 
