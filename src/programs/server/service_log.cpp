@@ -46,6 +46,7 @@ void ServiceLog::tick() {
         "and cannot follow ZooKeeper as the leader; set migration.source until the switch, or empty all directories");
   }
   warn_of_counters();
+  report_feature_level();
   const replica::ReplicaStats& stats = replica_.stats();
   const raft::Core& core = replica_.core();
   const raft::Member* const self = raft::find_member(core.configuration(), config_.node);

@@ -227,7 +227,7 @@ zk::Result<void> apply_plan(znodes::OperationRunner& runner, subtree::Undo& undo
   const subtree::Cause cause = runner.context().cause();
   if (!written && cause == subtree::Cause::conflict) {
     written.error().message += fmt::format("; {}", remedy_for_conflict(search));
-  } else if (!written && cause != subtree::Cause::too_large) {
+  } else if (!written && cause != subtree::Cause::too_large && cause != subtree::Cause::upgrade_pending) {
     written.error().message +=
         fmt::format("; {}{}", undo.has_written() ? "the undo may be partly done: " : "", remedy_for(written.error()));
   }

@@ -14,6 +14,8 @@ namespace quorate::cli::status {
 
 namespace {
 
+constexpr int oldest_minor = 7;  // Of the releases that run beside this one.
+
 std::string_view health_name(Health health) {
   switch (health) {
     case Health::down:
@@ -81,6 +83,9 @@ std::string notes_on_degradation(const ClusterStatus& cluster) {
     if (!member.report.repair_wait.empty()) {
       notes += fmt::format("Server {} has a damaged log, and is {}.\n", name, member.report.repair_wait);
     }
+    if (member.report.is_too_old) {
+      notes += fmt::format("Server {} runs a release before 0.7.0, which cannot run beside this one.\n", name);
+    }
   }
   return notes;
 }
@@ -119,7 +124,10 @@ ServerReport parse_report(std::string_view srvr, std::string_view mntr) {
   const bool is_serving = !report.mode.empty() && report.mode != "read-only";
   const bool is_running = !report.mode.empty() || srvr.contains("not currently serving");
   report.health = is_serving ? Health::healthy : is_running ? Health::no_quorum : Health::down;
-  report.is_quorate = value_after(srvr, "Zookeeper version: ").contains("-quorate-");
+  const std::string_view version = value_after(srvr, "Zookeeper version: ");
+  report.is_quorate = version.contains("-quorate-");
+  const std::string_view release = value_after(version, "3.9.0-quorate-0.");
+  report.is_too_old = parse_number<int>(release.substr(0, release.find('.'))).value_or(oldest_minor) < oldest_minor;
   report.repair_wait = value_after(srvr, "Incomplete log: ");
   report.dropped_voters = value_after(srvr, "Depends on dropped voters: ");
   report.zxid = parse_number<std::int64_t>(value_after(srvr, "Zxid: 0x"), 16);

@@ -24,6 +24,7 @@ struct ServerReport {
   Health health = Health::unknown;
   std::string mode{};  // "leader", "follower", "observer", "standalone" or "read-only".
   bool is_quorate = false;
+  bool is_too_old = false;             // It runs a release that cannot be in one cluster with this one.
   std::optional<std::int64_t> term{};  // On ZooKeeper, the epoch.
   std::optional<std::int64_t> zxid{};
   std::optional<std::int64_t> clients{};

@@ -45,6 +45,15 @@ TEST(member_status, a_server_without_a_leader_is_not_down) {
   EXPECT_EQ(parse_report("HTTP/1.1 400 Bad Request", "").health, Health::down);
 }
 
+TEST(member_status, the_table_names_a_release_that_cannot_run_beside_this_one) {  // cluster.sh restart relies on it.
+  ClusterStatus cluster = three_members();
+  cluster.members[0].report = report_of("3.9.0-quorate-0.7.0-abc, built on 2027-01-04", "0x20", "leader");
+  cluster.members[1].report = report_of("3.9.0-quorate-0.10.0-abc", "0x20", "follower");
+  EXPECT_FALSE(status_table(cluster).contains("cannot run beside"));
+  cluster.members[2].report = report_of("3.9.0-quorate-0.6.0-abc, built on 2027-01-03", "0x20", "follower");
+  EXPECT_THAT(status_table(cluster), ::testing::HasSubstr("runs a release before 0.7.0, which cannot run beside"));
+}
+
 TEST(member_status, one_server_that_reports_dropped_voters_is_enough) {
   ClusterStatus cluster = three_members();
   cluster.members[0].report = report_of("3.9.0-quorate-1", "0x20", "leader");

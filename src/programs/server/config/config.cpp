@@ -116,6 +116,7 @@ class Reader {
     Result<std::vector<Property>> properties = parse_properties(*input_.file_text);
     if (!properties) {
       reading_.error(input_.file_name, properties.error().message);
+      malformed_ = {"dataDir", "clientPort"};  // The file may well have them.
       return;
     }
     const std::set<int> overridden = overridden_lines(*properties);

@@ -200,14 +200,19 @@ class ServersReader {
     if (values_.find("myid") != nullptr) {
       id_origin_ = values_.origin_of("myid");
     } else {
-      const Result<std::string> file = first_line(input_.read(id_origin_));
+      const Result<std::string> file = input_.read(id_origin_);
       if (!file) {
         reading_.error(id_origin_, file.error().message +
                                        "; check that the volume of dataDir is mounted. Only on a new disk, write this "
                                        "server's id into it, the N of its server.N line [myid file is missing]");
         return std::nullopt;
       }
-      text = *file;
+      const Result<std::string> line = first_line(file);
+      if (!line) {
+        reading_.error(id_origin_, line.error().message);
+        return std::nullopt;
+      }
+      text = *line;
     }
     const std::optional<std::int64_t> number = parse_integer(text, false);
     if (!number || *number < 0) {

@@ -190,6 +190,8 @@ deploy() {
 restart() {
   read_members || fail "no server was restarted, because the cluster does not serve. $(cat "$work/why")"
   quorate status >"$work/status" || true
+  ! grep 'cannot run beside' "$work/status" >&2 || fail "no server was restarted. Upgrade to 0.7.0 first, with the commands of
+that release, or run 'sudo systemctl stop quorate' on all hosts, and then 'sudo systemctl start quorate' on all."
   followers='' leader=''
   for host in $hosts; do
     is_listed "$host" || continue
