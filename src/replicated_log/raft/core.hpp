@@ -5,8 +5,8 @@
 //   common/      The messages, the log, the quorum arithmetic, and the state that all components share.
 //   basic/       The algorithm of Figure 2 in the Raft paper. Comments quote each rule where it is implemented.
 //   extensions/  What the paper's later sections, Ongaro's dissertation and this project add. One class is one idea.
-//   recovery/    The two extensions that replace a follower's log: installing a snapshot, and repairing damage.
-//                For a repair, read extensions/doubt.hpp first, and then recovery/repairer.hpp.
+//   repair/      The two extensions that replace a follower's log: installing a snapshot, and repairing damage.
+//                For a repair, read extensions/doubt.hpp first, and then repair/repairer.hpp.
 //
 //   Figure 2                          Where
 //   State                             common/state.hpp

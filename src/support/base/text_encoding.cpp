@@ -73,7 +73,8 @@ Result<std::string> TextDecoder::take_utf16(bool is_last) {
   const auto outcome = converter.out(state, units.data(), units.data() + units.size(), read, text.data(),
                                      text.data() + text.size(), written);
   held_.erase(0, 2 * static_cast<std::size_t>(read - units.data()));
-  // A line that `echo` has appended to the file would pass as Chinese characters, and its setting would be lost.
+  // An ASCII line that `echo` has appended to a UTF-16 file would decode as Chinese characters and be silently lost, so
+  // such a file is refused too.
   if (outcome == std::codecvt_base::error || (is_last && (!held_.empty() || ends_in_narrow_line_))) {
     return failure(ErrorCode::invalid, "the file starts as UTF-16 but is not valid UTF-16; save it as UTF-8");
   }

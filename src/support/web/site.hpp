@@ -28,8 +28,9 @@ namespace quorate::web {
 // program that sends Accept-Language, so this holds for some programs too.
 [[nodiscard]] bool may_be_from_browser(const net::http::Request& request);
 
-// Whether the request has the headers that a page can neither remove nor change, whatever User-Agent it gives itself.
-// It lies between the two checks above: a page of the same origin always meets it, but Deno does not.
+// Whether the request has the headers that a web page can neither remove nor change, even if it sets its own
+// User-Agent. Unlike is_from_browser(), this holds for every page of the same origin. Unlike may_be_from_browser(), it
+// does not hold for Deno's HTTP client.
 [[nodiscard]] bool looks_like_page(const net::http::Request& request);
 
 // Returns the values of WWW-Authenticate for a response with status 401. A browser is not offered Basic, because it

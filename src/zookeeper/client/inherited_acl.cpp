@@ -20,8 +20,8 @@ std::string acl_source_of(std::string_view path) {
   return std::string(slash == 0 || slash == std::string_view::npos ? "/" : path.substr(0, slash));
 }
 
-// Only the server can copy an ACL that the client may not read in full. If it cannot either, a part of the ACL would
-// lock the other users out, so the znode gets the open ACL that ZooKeeper's own recipes give it.
+// Only the server can copy an ACL that the client may not read in full. If the server lacks that feature, the znode
+// gets the open ACL, as in ZooKeeper's own recipes, because a partial copy would lock the other users out.
 void leave_acl_to_server(Scope& scope, zk::Acl wanted, zk::Callback<zk::Acl> done) {
   scope.server_facts(
       [wanted = std::move(wanted), done = std::move(done)](const zk::Result<ServerFacts>& facts) mutable {

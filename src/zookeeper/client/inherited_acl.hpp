@@ -1,7 +1,7 @@
 #pragma once
 
-// ACLs that stand for that of the new znode's parent. Scope::create() and Scope::multi() take them with
-// any server. Options::default_acl takes their place if it is set.
+// Placeholder ACLs that mean "inherit the ACL of the parent". Scope::create() and Scope::multi() accept
+// them with any server. If Options::default_acl is set, it is used instead.
 
 #include <quorate/types.hpp>
 #include <string_view>

@@ -14,7 +14,8 @@ zk::Result<zk::Position> position_at(const PageSource& pages, std::int64_t time_
 }
 
 zk::Result<void> check_unbroken(const std::string& path, zk::Position from, const zk::ChangePage& page) {
-  // A set leaves the ACL as it is, so no ACL can be the reason why its two images grant different permissions.
+  // setData does not change the ACL. So if the caller has permissions on the new state of the znode but none on the old
+  // one, the server has concealed the old value.
   const auto lacks_old_value = [](const zk::Change& change) {
     return change.type == zk::ChangeType::data_changed && change.before && change.after &&
            change.before->granted == 0 && change.after->granted != 0;

@@ -26,7 +26,7 @@ struct Range {
 [[nodiscard]] zk::Result<zk::Position> position_at(const PageSource& pages, std::int64_t time_ms);
 
 // Checks a forward page that was asked for at `from`, for a reader that needs every change with its old value. Fails
-// with no_auth if some are concealed from a caller who came later (H-419), and with history_gap.
+// with no_auth if some are concealed because they predate the caller's session (H-419), and with history_gap.
 [[nodiscard]] zk::Result<void> check_unbroken(const std::string& path, zk::Position from, const zk::ChangePage& page);
 
 // Adds the changes in `range` to `into`. `how` supplies `recursive` and `with_data`. Fails with no_auth if changes are

@@ -254,7 +254,7 @@ class BlockSearch {
       return change.has_value();
     }
     change->session_token = query_.with_tokens ? token_of(change->author->session_id) : 0;
-    // Where a page ends would otherwise tell the exact length of a concealed value or name (H-418).
+    // Sizes are rounded up, so that the end of a page does not reveal the length of a concealed value or name (H-418).
     const std::size_t unit = match.entry.zxid <= concealed_through_ ? concealed_unit_bytes : 1;
     page_bytes_ += (wire::reply_bytes_of(*change) + unit - 1) / unit * unit;
     if (is_at_path(change->path)) {

@@ -14,8 +14,8 @@ namespace quorate::recovery {
 // Errors: read errors; refused if no loss is recorded, or if going on could leave two clusters.
 Result<storage::RepairReport> accept_loss(const Environment& environment, const storage::Paths& paths, bool act);
 
-// The server acts on the acceptance with this. It is replica::rescue_after_loss() with the restrictions that the
-// journal in `data_path` shows.
+// The server calls this to carry out an accepted loss. It runs replica::rescue_after_loss(), and carries over the
+// access restrictions that the journal in `data_path` records.
 Result<void> rescue_after_loss(storage::Disk& disk, const std::string& data_path, replica::Restored restored, Prng prng,
                                const node::NewCluster& cluster, const node::WriteFirstSnapshot& write);
 

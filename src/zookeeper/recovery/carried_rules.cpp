@@ -120,9 +120,11 @@ Result<tree::AccessTable> latest_rules(const tree::AccessTable& kept, const form
   };
   tree::AccessTable latest = kept;
   for (const KnownRules& source : known) {
-    // Earlier steps matter after a fork. Those before a gap may have been reversed within it.
+    // Steps before `end` are replayed too, because after a fork the kept data may lack them. Steps before a gap in the
+    // source's log are skipped, because a missing step may have reversed them.
     std::uint64_t after = std::min(source.log.after, end.zxid);
-    // A snapshot also shows the changes that the journal no longer has. One of unrelated data would lack every grant.
+    // A snapshot also reflects rule changes that the journal no longer has. It is used only if it includes the kept
+    // data, because a snapshot of unrelated data would make every grant look removed.
     if (std::ranges::any_of(source.snapshot_includes, includes_kept)) {
       latest = source.snapshot_rules;
       after = source.snapshot_includes.front().zxid;

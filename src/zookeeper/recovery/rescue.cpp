@@ -349,7 +349,7 @@ Result<storage::RepairReport> set_aside(const Environment& environment, const st
     return failure(ErrorCode::not_found, paths.data + " does not exist");
   }
   formats::RuleLog rules = read_journal_rules(disk, paths).log;
-  if (rules.through == 0) {  // Restored data has no journal. What it has carried over is in that of the old data.
+  if (rules.through == 0) {  // Restored data has no journal, so use that of the data which the restore has replaced.
     rules = read_journal_rules(disk, storage::set_aside_paths(directory.paths())).log;
   }
   storage::RepairReport report{

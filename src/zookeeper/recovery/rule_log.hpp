@@ -22,8 +22,8 @@ struct KnownRules {
   std::uint64_t time_ms = 0;  // The time of its last entry.
   bool is_set_aside = false;
   tree::AccessTable snapshot_rules{};
-  // The points whose writes the snapshot includes: first its own, and then the one that its cluster was restored from.
-  // It is empty without a snapshot.
+  // The positions (cluster and zxid) up to which the snapshot includes all writes. The first is the snapshot's own. If
+  // its cluster was restored from other data, the second is the end of that data. It is empty without a snapshot.
   std::vector<formats::DataEnd> snapshot_includes{};
 };
 

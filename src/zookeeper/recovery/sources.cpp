@@ -85,8 +85,9 @@ bool is_preferred(const Side& one, const Side& other) {
   return rank(one, other) > rank(other, one);
 }
 
-// What the operator has to do to go on from a source. Among equal sources, the first of these is the best.
-// A restore that has replaced data may have carried over its restrictions, so it comes before one into an empty place.
+// What the operator has to do to restart the cluster from a source. Among sources with equal data, the lowest value
+// wins. A restore over existing data (start_in_place) ranks above a restore into an empty directory (start), because it
+// may have carried over the access restrictions of the data that it replaced.
 enum class Effort : std::uint8_t { start_in_place, start, accept_loss, rescue, rebuild, copy_to_voter };
 
 Effort effort_of(const Source& source, const ServerReports& reports) {

@@ -44,7 +44,8 @@ struct Side {
 [[nodiscard]] std::optional<Source> find_best_source(const ServerReports& reports, const Side* side,
                                                      const std::optional<DataEnd>& backup);
 
-// Whether the report holds a restore to a point in time, or one that has replaced newer data of the same cluster.
+// Whether the server's data was deliberately rolled back: it was restored to a point in time, or the restore has
+// replaced newer data of the same cluster.
 [[nodiscard]] bool is_set_back_on_purpose(const ServerReport& report);
 
 // Whether a later log shows that the server has run on another data directory than the one in its report.

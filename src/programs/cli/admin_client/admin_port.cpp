@@ -199,7 +199,7 @@ Result<void> AdminPort::check_owner() {
   if (is_checked_ || (!client_port_ && !is_guessed_)) {
     return {};
   }
-  // A sealer outlives restarts of the server. If the client port is silent meanwhile, its last answer counts.
+  // A migration's sealer keeps running while the server restarts, so keep the last known id if `clid` gets no answer.
   if (std::string named = client_port_ ? status::parse_cluster_id(ask_word(*client_port_, "clid")) : "";
       !named.empty()) {
     cluster_id_ = std::move(named);

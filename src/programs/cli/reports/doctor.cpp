@@ -100,7 +100,7 @@ void print_advice(const recovery::Advice& advice) {
   }
 }
 
-// Returns the server's answer with the reports and the step that this command has found.
+// Adds the reports and the next step to the server's answer. If no server has answered, it builds the answer locally.
 ApiAnswer complete_answer(Examination& found, const recovery::Advice& advice, const server::ConfigReading* local) {
   if (found.answer.is_null()) {
     const bool lacks_times = storage::lacks_creation_times(local->config.data_directory);

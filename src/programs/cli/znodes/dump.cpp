@@ -83,7 +83,8 @@ zk::Result<void> write_records(const TreeSource& source, const SourceServer& ser
   });
 }
 
-// Only an operator may list the rules, so they are assumed to exist on every Quorate server.
+// Whether the source may have state that a dump leaves out, such as quotas or access rules. This is always true for a
+// Quorate server, because only an operator could check whether it has access rules.
 bool may_have_other_state(const TreeSource& source, const SourceServer& server) {
   const auto has_children = [&source](const char* path) {
     return source.live()->exists(path).value_or(std::nullopt).value_or(zk::Stat{}).num_children > 0;

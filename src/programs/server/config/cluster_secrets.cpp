@@ -68,7 +68,7 @@ Result<std::vector<std::string>> parse_cluster_secrets(std::string_view file) {
     return secrets_of_lines(file);
   }
   if (const Result<std::string> text = decode_text(file); text && is_secret_text(*text)) {
-    // Almost any bytes are valid UTF-16, so only secrets in ASCII show that the file is what its mark says.
+    // Random bytes can begin with a byte order mark and be valid UTF-16, so the secrets must also decode to ASCII.
     const auto is_ascii = [](std::string_view secret) {
       return std::ranges::all_of(secret, [](unsigned char c) { return c < 0x80; });
     };

@@ -134,7 +134,8 @@ class Reader {
     }
   }
 
-  // Without its end, the value would name another file, such as an empty data directory, or protect fewer subtrees.
+  // Reports a value that hide_secret() has truncated. That is an error for a path or a list of subtrees, because the
+  // truncated value would name another file, such as an empty data directory, or protect fewer subtrees.
   void report_joined_secret(const std::string& key, const std::string& origin) {
     if (const Setting* setting = find_setting(key); setting != nullptr && setting->effect == Effect::active) {
       const bool needs_whole_value = setting->unit == "path" || setting->protection == Protection::subtrees;

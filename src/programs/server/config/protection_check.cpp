@@ -146,8 +146,8 @@ std::string fault_of_value(const Setting& setting, const std::string& value) {
 
 constexpr std::string_view jvm_trust_store_key = "javax.net.ssl.trustStore";
 
-// Whether the setting is empty, although that listens on all interfaces, or leaves certificates without an authority to
-// check them against.
+// Whether the setting is empty and therefore unsafe. An empty address listens on all interfaces, and an empty trust
+// store leaves no authority to check certificates against.
 bool is_open_without_value(const Setting& setting, const GivenValues& values, const Config& config) {
   const bool is_trust_store =
       setting.name == "ssl.quorum.trustStore.location" ||

@@ -66,9 +66,10 @@ bool has_replaced_tail(const DataEnd& log, const DataEnd& data) {
          node::contradicts(log.ancestry.lineage, {.term = data.term, .index = data.index});
 }
 
-// Whether terms or times show that `log` and the committed entries of `data` are not one history, because neither goes
-// back along a log. Uncommitted entries of `log` count only if `data` knows no later term, which could have replaced
-// them. This needs no lineage in `data`, so it also judges backups, journals and data that 0.6.0 has stored.
+// Whether `log` and the committed entries of `data` must be different histories. Terms and times never decrease along a
+// log, so a decrease between the two proves a fork. Uncommitted entries of `log` count only if `data` knows no later
+// term, which could have replaced them. This needs no lineage in `data`, so it also works for backups, journals and
+// data that 0.6.0 has stored.
 bool is_out_of_order(const DataEnd& log, const DataEnd& data) {
   const bool is_binding = data.term != Term{} && log.term >= std::max(data.ancestry.newest_term, data.term);
   if (is_binding && log.term > data.term && log.index <= data.ancestry.committed) {

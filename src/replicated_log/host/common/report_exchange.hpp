@@ -20,7 +20,7 @@ using formats::DataEnd;
 using formats::ServerReport;
 using formats::ServerReports;
 
-// Returns a report for each server line, as of a server that was not seen. Without lines, there is one for `self`.
+// Returns a placeholder report in the state not_seen for each server line, or one for `self` if there are no lines.
 [[nodiscard]] ServerReports listed_reports(std::span<const formats::ServerLine> lines, NodeId self);
 // Replaces a report of listed_reports() with one that the server has reported, but keeps what the server line says.
 void fill_report(ServerReport& listed, ServerReport reported);

@@ -168,7 +168,8 @@ formats::Verdict PeerAcceptor::admit(const Link& arrival, const formats::Hello& 
            std::pair(link.start, link.connection) >= std::pair(hello.sender.start, hello.connection);
   });
   if (arrival.trust == PeerTable::Trust::listed_address) {
-    // A link from elsewhere that has passed for this process must not keep it out at its next attempt.
+    // The process connects from its listed address, so links from other addresses that claim to be it are impostors.
+    // They are closed, so that they cannot make its next connection look outdated.
     table_.close_if(peer, "the server has connected from its listed address", [&hello](const Link& link) {
       return link.trust == PeerTable::Trust::listed_process && link.process() == process_of(hello);
     });
@@ -195,9 +196,9 @@ void PeerAcceptor::warn_of_verdict(const Link& link, const formats::Hello& hello
                           formats::describe(config_.self)));
 }
 
-// Refuses a hello that cannot be trusted, and concludes nothing from it. A sender that would be refused anyway learns
-// why, because a removed server is listed nowhere. Any other is asked to try again, by when this server may have found
-// it at the listed address.
+// Refuses a hello whose sender cannot be verified, without acting on its claims. A sender that would be refused anyway
+// gets the real reason, because a removed server has no listed address and could never be verified. Any other sender is
+// asked to retry, which gives this server time to find it at its listed address.
 void PeerAcceptor::turn_away(Link& link, const formats::Hello& hello) {
   const NodeId id = hello.sender.server;
   const formats::Verdict verdict = judge(hello);

@@ -34,7 +34,8 @@ class PeerAcceptor {
   void tick();
   // Answers the peer's hello once it has arrived completely. Returns false if the link was refused and closed.
   [[nodiscard]] bool read_hello(Link& link);
-  // Closes the links that were admitted because their id had no address, if that reason has ended and no other holds.
+  // Checks again each link that was admitted because its server id had no listed address, and closes it if it is no
+  // longer trusted. Call it when the peers have changed.
   void review_unknown_ids();
   // Closes, counts and logs a link that has not been admitted.
   void refuse(Link& link, std::string_view why);

@@ -127,7 +127,7 @@ void PeerDialer::redial_now(NodeId peer) {
   }
 }
 
-// The bootstrap lane serves, because every server answers on it, whether it is a member or not.
+// This dials the bootstrap lane, because every server answers on that lane, whether it is a member or not.
 void PeerDialer::seek(Neighbour& neighbour) {
   neighbour.doubts.note(clock_.now);
   if (neighbour.peer.host.empty() || clock_.now < std::max(neighbour.next_seek, neighbour.rejected_until)) {
@@ -288,7 +288,7 @@ bool PeerDialer::read_answer(Link& link) {
     try_again(link, /*is_put_off=*/answer.verdict == verdict);
     return false;
   }
-  // Nothing else is concluded from a server that cannot join, so that no member is replaced on its account.
+  // The rest of an incompatible server's answer is ignored, so that it cannot cause a member to be replaced.
   if (verdict == formats::Verdict::version) {
     table_.note_incompatible(answer.sender.server, answer.versions);
     close_refused(link, formats::describe(verdict));

@@ -542,7 +542,8 @@ std::string PeerPort::trouble_with(NodeId peer) const {
   }
   const std::string& outbound = neighbour->outbound_warning.text;
   const std::string& inbound = neighbour->inbound_warning.text;
-  // A server that cannot be dialed may be the very one that is being turned away, and only that warning has the remedy.
+  // Both warnings are shown if the peer cannot be dialed and its own connections are refused as unverified. The two may
+  // have the same cause, and only the inbound warning says how to fix it.
   if (!outbound.empty() && !inbound.empty() && neighbour->doubts.has_lasted(peer_handshake_timeout_ms, clock_.now)) {
     return outbound + "; " + inbound;
   }

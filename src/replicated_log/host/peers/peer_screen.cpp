@@ -25,7 +25,8 @@ PeerScreen::Trust PeerScreen::judge(const Link& link, NodeId id, const PeerTable
         std::ranges::count(neighbour->addresses, source, &net::Address::host) > 0) {
       return Trust::listed_address;
     }
-    // A server behind a proxy lists itself on loopback, and that line may reach the log. It does not name this machine.
+    // A server behind a proxy lists itself at a loopback address, and that line may reach the log. So a connection from
+    // loopback is not matched against the other listed hosts, or any local process could pass for that server.
     std::erase_if(hosts,
                   [&](const std::string& host) { return host == neighbour->peer.host || link.address.is_loopback(); });
   }
@@ -43,8 +44,8 @@ bool PeerScreen::answers_at_listed_address(const PeerTable::Neighbour& neighbour
   const auto leads_to_process = [&process](const Link* link) {
     return link != nullptr && link->stage == PeerTable::Stage::open && link->process() == process;
   };
-  // Anybody can repeat what a process says about itself. If the process is seen to connect from its listed address,
-  // no translation lies in between, and a sender elsewhere is somebody else.
+  // Anybody can copy the identity in a hello. If the real process connects from its listed address, it is not behind
+  // NAT, so a sender at another address is an impostor.
   const auto comes_directly = [&](const auto& each) {
     const Link& link = each.second;
     return link.peer == neighbour.peer.id && link.trust == Trust::listed_address && leads_to_process(&link);

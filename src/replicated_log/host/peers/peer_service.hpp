@@ -41,11 +41,11 @@ class PeerService {
   // Call this after the replies to clients have left.
   void flush() { port_.flush(); }
 
-  // Sends a status frame at once. See PeerPort::send_status().
   // Sends the reports that the ReportExchange has queued.
   void send_reports();
   // Whether this server has been in contact with a leader within the last election timeout.
   [[nodiscard]] bool is_led(MonoTime now) const;
+  // Sends a status frame at once. See PeerPort::send_status().
   bool send_status(NodeId to, ByteView payload);
   [[nodiscard]] std::vector<PeerPort::StatusReceived> take_status() { return port_.take_status(); }
   // The servers whose processes were found to have ended since the last call.

@@ -31,8 +31,8 @@ struct StartOptions {
   Logger logger = {};
   storage::NeedsSnapshot needs_snapshot = nullptr;
   bool is_library = false;
-  // These two complete the server's report. The function finds out how far the journal goes beyond the log's
-  // `end`.
+  // The next two fields are used for the server's report. `read_journal` finds out how far the journal reaches
+  // beyond the log's `end`.
   std::string config_file = {};
   formats::JournalReach (*read_journal)(const storage::DataDirectory& directory, const formats::DataEnd& end) = nullptr;
   // If set, it is called just before the log is opened. `last_run` is the start counter of the latest start that has

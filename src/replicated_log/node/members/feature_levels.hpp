@@ -90,7 +90,8 @@ class FeatureLevels : private Immovable {
     std::uint64_t number = 0;  // Its number in this server's stream.
   };
   Raise queued_;
-  // When advance() may try again in `retry_term_`, and how long it has paused for that.
+  // The next three fields are the backoff of advance(): the term in which it applies, the earliest time of the next
+  // attempt to raise the level, and the current pause. A new term resets the backoff.
   Term retry_term_{};
   MonoTime retry_at_{};
   std::int64_t retry_pause_us_ = 0;

@@ -182,7 +182,8 @@ void WriteForwarder::forward(NodeId leader, Term term, std::vector<formats::Peer
     };
     own_.take(writes.commands, admit);
     ensure(!writes.commands.empty(), "the waiting writes are in closed batches");
-    // The leader may have been downgraded since the raise was queued, and would close the link on each resend.
+    // The leader may have been downgraded since a raise of the feature level was queued. It would then close the link
+    // each time that it receives the raise.
     if (queued_level_ > state_.feature_level()) [[unlikely]] {
       abandon_refused_raises(writes.commands);
     }

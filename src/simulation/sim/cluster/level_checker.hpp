@@ -12,8 +12,8 @@ namespace quorate::sim {
 
 class Server;
 
-// Checks that one process, as the leader, raises the feature level past no member that holds it. A member may
-// go back at any time, so the leader answers only for what it can know.
+// Checks that one process, while it leads, never raises the feature level above what a member allows. A member
+// may be downgraded at any time, so only what the leader can know about the members counts.
 class LevelChecker {
  public:
   // `servers` are all machines, in the order of their ids. All arguments must outlive the process.

@@ -140,8 +140,8 @@ std::optional<net::Address> Network::resolve(NodeId asker, const std::string& na
   return std::nullopt;
 }
 
-// A machine on its second host keeps the interface of its first, and uses either. Without a secret, a peer that has
-// missed the move could otherwise not tell it from an unlisted copy, and would need an operator.
+// A machine that has moved to its second host keeps its first address too, and connects from either. Otherwise, in a
+// cluster without a secret, a peer that has missed the move would refuse it until an operator intervenes.
 net::Address Network::draw_source(NodeId id, bool is_behind_nat) {
   const Host& machine = host(id);
   if (id == outsider || (is_behind_nat && !machine.is_second_host)) {

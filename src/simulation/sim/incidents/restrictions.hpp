@@ -23,7 +23,7 @@ class Restrictions {
   bool grant_ahead(Client& client);
   // From now on, only a listed command counts as saying that a restriction is lost.
   void demand_commands() { needs_commands_ = true; }
-  // From now on, no text excuses a lost restriction, because a recovery has to carry all of them over.
+  // From now on, a lost restriction is a failure even if the recovery reports it, because all must be kept.
   void demand_all() { needs_all_ = true; }
   // Notes the `quorate access` commands in the doctor's text.
   void note_commands(std::string_view text);

@@ -63,7 +63,8 @@ class HistoryStranger final : public HistoryActor {
     });
   }
 
-  // All sessions of this process are created later, so this does not rely on the server's idea of the arrival.
+  // The last zxid before this process creates any session. The check uses it instead of the arrival zxid that the
+  // server computes, so that it also finds errors in that computation.
   const std::int64_t started_at_ = stage_.checker.last();
 };
 

@@ -285,7 +285,7 @@ struct TrafficReport {
   std::uint64_t samples = 0;
   std::vector<PathTraffic> paths = {};  // All lists have the busiest first.
   std::vector<SessionTraffic> sessions = {};
-  // It is true in every answer about traffic, because 0.7.0 otherwise counts the groups a second time.
+  // Always true in an answer about traffic. If it were false, release 0.7.0 would count the groups twice.
   bool has_groups = false;
   std::vector<OperationTraffic> operations = {};
   std::vector<GroupTraffic> addresses = {};

@@ -104,8 +104,8 @@ class Viewer {
     return change.position.zxid <= recorder_.final_acls().unknown_through() ? std::nullopt : std::optional(granted);
   }
 
-  // Whether the change was made before the caller came, and nothing names the caller (H-418). Only the ACLs of that
-  // time count, because anybody may put a name into the ACL of an open znode afterwards.
+  // Whether the change predates the caller's session or HTTP request, and no ACL or grant names the caller (H-418).
+  // Only the ACLs at the time of the change count, because anybody may add a name to the ACL of an open znode later.
   [[nodiscard]] bool came_after(const zk::Change& change) {
     return change.position.zxid <= request_.concealed_through && !is_named_by(change.before) &&
            !is_named_by(change.after) && !has_own_grant(change.path);
@@ -267,7 +267,8 @@ void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::C
   for (const std::string& top : recorder.excluded()) {
     page.is_incomplete = page.is_incomplete || overlaps(request.path, query.recursive, top);
   }
-  // On a page that reports a gap, this flag says only whether the gap is the caller's own (H-419).
+  // On a page that reports a gap, is_incomplete means that the changes exist but are concealed from this caller
+  // (H-419). So it must be false for a real gap.
   page.is_incomplete = page.is_incomplete && page.state != zk::ChangePage::State::not_kept;
   // The other queries search for some changes, and their readers expect that others are hidden.
   const bool wants_every_change = !query.backwards && !query.only_deletes && query.only_tokens.empty();

@@ -11,7 +11,7 @@
 
 namespace quorate::history {
 
-// Returns ChangesRequest::concealed_through for a caller that came at the zxid `arrival` (H-418).
+// Returns ChangesRequest::concealed_through for a caller whose session or HTTP request began at `arrival` (H-418).
 [[nodiscard]] std::int64_t concealed_through(Audience audience, bool is_local, Zxid arrival,
                                              tree::CredentialsView credentials, const tree::Tree& tree);
 
@@ -25,8 +25,8 @@ void hide_erased(zk::ChangePage& page, bool is_backwards, const wire::Erasure& e
 //
 // If a znode may have been deleted within a gap of the history, its last ACL is unknown, so access cannot be checked.
 // For a forward query with data, the page then ends before that znode's change, and the next page has the state
-// not_kept. That makes a client that follows the changes try another server. A change that is concealed from a caller
-// who came later ends a forward page in the same way, so that no reader can miss it unawares (H-419).
+// not_kept. That makes a client that follows the changes try another server. A change that is concealed
+// because it predates the caller's session also ends a forward page, so that no reader misses it unnoticed (H-419).
 void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::CredentialsView credentials,
               const tree::Tree& tree, const Recorder& recorder);
 

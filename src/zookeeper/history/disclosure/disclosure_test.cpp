@@ -1,4 +1,4 @@
-// What the history conceals from a caller that came later (H-418, H-419).
+// Tests what the history conceals of the changes that were made before a caller's session began (H-418, H-419).
 
 #include "zookeeper/history/disclosure/disclosure.hpp"
 

@@ -30,8 +30,8 @@ class ApiCall {
   // Describes what is wrong with the parameters. It is empty if they match the route table.
   [[nodiscard]] const std::string& fault() const;
   [[nodiscard]] const Caller& caller() const { return *caller_; }
-  // Returns the first `now` that any copy of this call was given: the zxid at which the caller came (H-418). Only the
-  // main loop may call it.
+  // Returns the zxid of this request's first query, up to which the history may conceal old values (H-418). It is the
+  // first `now` that was passed to any copy of this object. Only the main loop may call it.
   [[nodiscard]] Zxid arrival(Zxid now) const;
   [[nodiscard]] std::optional<std::string_view> parameter(std::string_view name) const;
 

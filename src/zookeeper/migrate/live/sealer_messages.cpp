@@ -18,7 +18,7 @@ Enum read_enum(formats::Unpacker& unpacker, Enum last) {
   return static_cast<Enum>(unpacker.read_varint_up_to(std::to_underlying(last)));
 }
 
-// These two pass the fields of a report from `aftermath` on.
+// This function and the next encode and decode the fields of SealerReport, starting at `aftermath`.
 void write_server_state(formats::Packer& packer, const SealerReport& report) {
   packer.write_byte(std::to_underlying(report.aftermath));
   packer.write_fixed32(report.position.epoch);

@@ -46,14 +46,16 @@ class AclSplicer {
   // The limits on a client's traffic count the request as it was sent, so a small one must not become a huge entry.
   static constexpr std::size_t acl_bytes_max = 16U << 10;
 
-  // Without a grant to write the parent, the caller must not learn its ACL. The grants then guard the child as well.
+  // A caller that the access rules forbid to write the parent must not learn its ACL, so the child gets the open ACL.
+  // That is safe, because the same rules guard the child.
   [[nodiscard]] tree::AclId acl_above(std::string_view path) const {
     const std::string_view parent = nearest_existing(tree_, path.substr(0, path.rfind('/')));
     const std::optional<tree::ZnodeView> znode = tree_.find(parent);
     return znode && tree_.permits(caller_, parent, tree::Right::write) ? znode->acl : tree::open_acl;
   }
 
-  // A recipe has to read its znodes. If its caller may only create, then so may the others who take part in it.
+  // A recipe has to read its own znodes. So if the parent's ACL does not let the caller read, every entry that has the
+  // create permission also gets the read permission on the child.
   void append_acl(tree::AclId id, std::int32_t added) {
     const tree::AclView acl = tree_.acls().entries(id);
     const bool adds_read = added != 0 && !tree_.allows(id, tree::permission::read, caller_);

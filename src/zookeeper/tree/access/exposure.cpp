@@ -31,8 +31,8 @@ std::vector<std::string_view> guarded_tops(const AccessTable& rules, const std::
 
 }  // namespace
 
-// Below a guarded path, rights only grow. So it is enough to compare them where the source's guards begin, and where
-// the destination's grants do.
+// Grants are inherited, so below a guarded path a user's rights can only grow. It is therefore enough to compare the
+// rights at the topmost guarded paths of the source, and at the paths of the destination's grants.
 std::string first_exposed(const AccessTable& rules, CredentialsView caller, const Transfer& transfer,
                           const std::function<bool(std::string_view path)>& exists) {
   const std::string_view from = transfer.from;

@@ -17,8 +17,8 @@ namespace quorate::tree {
   return SessionId{static_cast<std::int64_t>((top << 56U) | low)};
 }
 
-// The zxid since which the client of a session has been there, given that it has just connected at `connected` (H-418).
-// An id that ZooKeeper has made holds a time in place of a zxid. That is far higher, so the connection's zxid counts.
+// Returns the zxid that created the session, which its id holds (H-418). `connected` is the zxid at which the client
+// has connected. An id from ZooKeeper holds a time instead, which is far higher, so the result is then `connected`.
 [[nodiscard]] constexpr Zxid arrival_of(SessionId session, Zxid connected) {
   constexpr std::int64_t low_bits = (std::int64_t{1} << 56U) - 1;
   return std::min(connected, Zxid{(raw(connected) & ~low_bits) | (raw(session) & low_bits)});

@@ -18,8 +18,8 @@ namespace quorate::wire {
 // Errors: corrupt.
 Result<std::vector<SessionId>> decode_session_touches(ByteView bytes);
 
-// A follower's request to renew sessions, or the leader's answer with those that it has renewed (W-204). It travels as
-// a list of touches, whose first ids name no session.
+// A follower's request to renew sessions, or the leader's answer with those that it has renewed (W-204). It is encoded
+// as a list of session touches, in which the first values are a header instead of session ids.
 struct SessionRenewal {
   NodeId asker{};
   Term term{};

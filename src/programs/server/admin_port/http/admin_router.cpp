@@ -112,7 +112,7 @@ void AdminRouter::add_to_all_ports(const std::string& path, const net::http::Han
 }
 
 void AdminRouter::route(bool is_admin_port, const Request& request, const Responder& responder) const {
-  // The host comes before any password, so that no answer tells a foreign page whether its guess was right (S-702).
+  // The Host header is checked before any password, so that a page of another site cannot test passwords (S-702).
   if (const std::optional<HttpRefusal> refusal = is_admin_port && is_host_refused(request)
                                                      ? std::optional<HttpRefusal>(unknown_host)
                                                      : login_rules_.refusal_of_connection(request)) {
@@ -140,7 +140,8 @@ bool AdminRouter::is_host_refused(const Request& request) const {
          (found != routes_.end() && found->second != Access::anyone);
 }
 
-// A proxy may have changed the header by which a page is told from Deno. Such a page still reads nothing as a stranger.
+// This test is broader than that of is_host_refused(), because a proxy may rewrite Accept-Encoding, which that one
+// relies on. A web page that gets past it under an unknown host name still cannot read anything without a login.
 bool AdminRouter::host_needs_login(const Request& request) const {
   return web::may_be_from_browser(request) && !has_known_host(request);
 }

@@ -108,7 +108,7 @@ void add_metrics_route(AdminRouter& router) {
     process.disks = gauge->read();
     process.backup_seconds = *router.backup_seconds();
     process.backup_failure_seconds = router.backup_failure_seconds();
-    // A scrape has no login, and a label with a path shows a znode.
+    // Labels with paths reveal znodes, so they are included only if this caller may see znodes without a login.
     const bool names_paths =
         !router.login_rules().refusal(Access::znodes, anonymous_caller(request)) && !router.host_needs_login(request);
     const auto answer = [exporter, process, responder, names_paths,

@@ -25,7 +25,7 @@ struct HistoryRequest {
   std::vector<Login> logins{};
   bool is_access_trial = false;  // The body asks whom a change of rules would shut out.
   bool is_local = false;         // The caller is on this machine, as far as the server can tell.
-  Zxid arrival{INT64_MAX};       // The zxid at which the caller came (H-418).
+  Zxid arrival{INT64_MAX};       // The zxid at which the caller's session or HTTP request began (H-418).
 
   // The result points into `logins`.
   [[nodiscard]] std::vector<tree::Identity> credentials() const {

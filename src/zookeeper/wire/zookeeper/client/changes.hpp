@@ -20,12 +20,14 @@ struct ChangesRequest {
   std::string path{};
   zk::ChangeQuery query{};           // Its `only_tokens` are sorted.
   std::uint64_t cluster_secret = 0;  // Keys the session tokens (H-416). The server adds it after decoding.
-  // The caller came at this zxid, and sees no value that was removed until then (H-418). It is 0 for a caller that may
-  // see all. The server adds it after decoding.
+  // The zxid at which the caller's session or HTTP request began. Values that were overwritten or deleted up to this
+  // zxid are concealed from the caller (H-418). It is 0 for a caller that may see them. The server sets it after
+  // decoding.
   std::int64_t concealed_through = 0;
 };
 
-// Whether the page reports a gap that exists only for this caller, because it came later (H-419).
+// Whether the page reports a gap although the server has the changes. They are concealed from this caller, because they
+// were made before its session or HTTP request began (H-419).
 [[nodiscard]] inline bool is_concealed_gap(const zk::ChangePage& page) {
   return page.state == zk::ChangePage::State::not_kept && page.is_incomplete;
 }
