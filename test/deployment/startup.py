@@ -154,7 +154,10 @@ def encodings(options, home):
         same(in_effect(run(options, "check-config", home / "zoo.cfg"), "myid"), "7", f"myid in {encoding}")
     for encoding in ("utf-16-le", "utf-16-be", "utf-32"):
         (home / "zoo.cfg").write_bytes(text.encode(encoding))
-        check("NUL bytes" in run(options, "check-config", home / "zoo.cfg", code=INVALID), f"the cause with {encoding}")
+        said = run(options, "check-config", home / "zoo.cfg", code=INVALID)
+        check("NUL bytes" in said and "is missing" not in said, f"the cause with {encoding}: {said}")
+    (home / "zoo.cfg").write_text(text + "ssl.keyStore.passwordHUNTER2\n")
+    check("HUNTER2" not in run(options, "check-config", home / "zoo.cfg", code=None), "a password is shown")
     (home / "zoo.cfg").write_text(text + "".join(f"unknownKey{n}=1\n" for n in range(140000)))
     check("139900 more" in run(options, "check-config", home / "zoo.cfg"), "warnings are capped")
 

@@ -1,4 +1,4 @@
-"""A recovery carries over the restrictions that it knows (A-308), and an export does not drop them unasked (A-309)."""
+"""A recovery carries over the restrictions that it knows (A-308, A-311), and an export drops none unasked (A-309)."""
 
 import base64
 import hashlib
@@ -15,6 +15,7 @@ from harness.obedient import Operator
 from harness.parallel import run_together
 
 NO_AUTH = -102
+TIGHTENED = ("/acl/tight", "/acl/tight/below", "/acl/deleted")
 TEAM = "digest:team:" + base64.b64encode(hashlib.sha1(b"team:password").digest()).decode()
 
 
@@ -25,9 +26,21 @@ def access(options, server, *lines):
 def fill(options, server):
     synced(server).create("/keys", b"secret")
     access(options, server, "close /vault")
+    client = synced(server)
+    for path in ("/acl", *TIGHTENED, "/acl/replaced"):
+        client.create(path, b"secret")
+    client.create("/acl/widened", acl=[(16, "world", "anyone")])
 
 
 def restrict(options, server):
+    for path in TIGHTENED:
+        run_at(options, server, "acl", path, f"{TEAM}:cdrwa")
+    run_at(options, server, "acl", "/acl/widened", "world:anyone:cdrwa")
+    client = synced(server)
+    for path in ("/acl/deleted", "/acl/replaced"):
+        client.delete(path)
+    client.create("/acl/replaced")
+    run_at(options, server, "acl", "/acl/replaced", f"{TEAM}:cdrwa")
     access(options, server, "revoke digest:alice", "close /keys", "revoke sasl:back", "reinstate sasl:back",
            "grant sasl:heir read /keys", "grant sasl:new read /vault")
 
@@ -35,6 +48,9 @@ def restrict(options, server):
 def is_restricted(options, server):
     server.wait_until_serving(60)
     same(protocol.opened(server.port).get("/keys").error, NO_AUTH, "a stranger's read")
+    for path in (*TIGHTENED[:2], "/acl/widened"):
+        same(protocol.opened(server.port).get(path).error, NO_AUTH, f"a stranger's read of {path}")
+    same(protocol.opened(server.port).get("/acl/replaced").error, 0, "a read of an earlier znode at the same path")
     rules = access(options, server, "list")
     says(rules, "digest:alice", "sasl:heir")  # The kept rules let everybody read /keys, but nobody /vault.
     check("sasl:back" not in rules and "sasl:new" not in rules, rules)
@@ -53,6 +69,11 @@ def restore_in_place(options, has_journal):
             is_restricted(options, server.start())
             says(said, "These are carried over", "revoked digest:alice", "closed /keys")
             check(attempt > 0 or not has_journal or "quorate access grant sasl:new read /vault" in said, said)
+            same(protocol.opened(server.port).get("/acl/deleted").error, NO_AUTH, "a read of the deleted znode")
+        server.stop()
+        run(options, "restore", server.home / "backup", server.data, "--set-aside", "--drop-protection")
+        stranger = protocol.opened(server.start().port)
+        same([stranger.get(path).error for path in ("/keys", *TIGHTENED)], [0] * 4, "the reads after consent")
     finally:
         server.destroy()
 

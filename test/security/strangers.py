@@ -142,7 +142,8 @@ def all_of(found):
 def routes(options):
     with published(options) as server:
         plant = Plant(server)
-        for host, headers in ((REMOTE, {}), (REMOTE, {"X-Forwarded-For": LOCAL}), (LOCAL, FORWARDED)):
+        for host, headers in ((REMOTE, {}), (REMOTE, {"X-Forwarded-For": LOCAL}), (LOCAL, FORWARDED),
+                              (LOCAL, {"Host": "192.0.2.1:18080"})):
             same(sweep_http(server, plant, host, headers), {}, f"what {host} finds with {headers}")
         local = sweep_http(server, plant, LOCAL, {})
         check(OPEN <= all_of(local) and "/metrics" in local, f"a local caller finds only {local}")
@@ -168,7 +169,8 @@ def logins(options):
         same(json.loads(ask(REMOTE, server.admin_port, "/api/v1/login")[1])["may_read"], False, "may_read")
         for made_up in ("digest made:up", "digest ann:wrong", "Basic bWFkZTp1cA==", "Bearer 00", "x509", "ip"):
             same(ask(REMOTE, server.admin_port, target, {"Authorization": made_up})[0], 401, f"a read with {made_up}")
-        for host, headers in ((REMOTE, {}), (LOCAL, FORWARDED)):
+        for host, headers in ((REMOTE, {}), (LOCAL, FORWARDED),
+                              (LOCAL, {"Host": "192.0.2.1:18080"})):
             status, text = ask(host, server.admin_port, target, {"Authorization": "digest ann:pw", **headers})
             same((status, secrets_in(text)), (200, {"hush-open-value"}), f"a read by a known user at {host}")
         for page in ("/commands/monitor", "/commands/connections", "/api/v1/cluster", "/api/v1/leader/changes"):

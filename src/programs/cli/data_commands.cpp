@@ -230,6 +230,7 @@ struct RestoreOptions {
   std::optional<std::int64_t> id;
   std::string journal;
   std::optional<std::string> point;
+  bool drops_protection = false;
 };
 
 int run_backup(const backup::BackupOptions& options) {
@@ -264,6 +265,7 @@ int run_restore(const RestoreOptions& options) {
       .to = {.paths = spelled_alike(options.to.paths), .sets_aside = options.to.sets_aside},
       .node = node.value_or(std::nullopt).value_or(NodeId{1}),
       .point = moved,
+      .drops_protection = options.drops_protection,
       .on_step = [](std::string_view step) { progress_step(step); }};
   const Result<std::string> done =
       node ? recovery::restore(environment_on(disk), restore) : std::unexpected(node.error());
@@ -381,6 +383,8 @@ void add_restore(CLI::App& app, int& exit_code) {
                          "Restore the znodes of this zxid, time, or age such as 10m; now is the journal's end")
                      ->type_name("POINT")
                      ->needs(journal));
+  command->add_flag("--drop-protection", options->drops_protection,
+                    "Also take back later ACLs, revocations and other restrictions");
   command->callback([options, &exit_code] { exit_code = run_restore(*options); });
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
@@ -31,6 +32,20 @@ void leave_acl_to_server(Scope& scope, zk::Acl wanted, zk::Callback<zk::Acl> don
           done(std::unexpected(facts.error()));
         }
       });
+}
+
+// The client cannot tell which entries are its own. If it has a login, `world:anyone` is compared with all of them, so
+// that a stranger never gains by its recipe.
+void add_recipe_permissions(zk::Acl& acl, std::int32_t added, const zk::Options& options) {
+  const bool has_login = !options.credentials.empty() || options.sasl.mechanism != zk::SaslOptions::Mechanism::none ||
+                         !options.tls.key_store.empty();
+  std::int32_t most = 0;
+  for (const zk::AclEntry& entry : acl) {
+    most |= has_login ? entry.permissions : 0;
+  }
+  for (zk::AclEntry& entry : acl) {
+    entry.permissions = wire::inherited_permissions(entry.permissions, added, entry.scheme == "world" ? most : 0);
+  }
 }
 
 void resolve_acls_from(Scope& scope, std::vector<zk::Op> operations, std::size_t at, AclsByParent known,
@@ -102,9 +117,7 @@ void resolve_acl(Scope& scope, std::string_view path, const zk::Acl& wanted, zk:
     } else if (!parent) {
       done(std::unexpected(std::move(parent.error())));
     } else {
-      for (zk::AclEntry& entry : parent->acl) {
-        entry.permissions = wire::inherited_permissions(entry.permissions, asked.front().permissions);
-      }
+      add_recipe_permissions(parent->acl, asked.front().permissions, scope.session().options());
       done(std::move(parent->acl));
     }
   };

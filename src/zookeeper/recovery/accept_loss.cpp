@@ -163,7 +163,7 @@ Result<storage::RepairReport> accept_loss(const Environment& environment, const 
   report.text += describe_longer_journal(directory, state.end);
   replica::Survivor survivor(std::move(state.restored), Prng(0));
   const Result<CarriedRules> carried =
-      carry_restrictions(survivor, state.end, {read_journal_rules(environment.disk, paths)});
+      carry_restrictions(environment.disk, survivor, state.end, {read_journal_rules(environment.disk, paths)});
   if (!carried) {
     return std::unexpected(carried.error());
   }
@@ -185,7 +185,7 @@ Result<void> rescue_after_loss(storage::Disk& disk, const std::string& data_path
   const formats::DataEnd end = host::end_of(source.high, restored.log, restored.header.zxid_base);
   const auto carry = [&](replica::Survivor& survivor) -> Result<std::uint64_t> {
     const Result<CarriedRules> carried =
-        carry_restrictions(survivor, end, {read_journal_rules(disk, data_path + "/history", source)});
+        carry_restrictions(disk, survivor, end, {read_journal_rules(disk, data_path + "/history", source)});
     return carried ? Result<std::uint64_t>(carried->digest) : std::unexpected(carried.error());
   };
   return replica::rescue_after_loss(std::move(restored), prng, cluster, write, carry);

@@ -8,7 +8,9 @@
 #include <tuple>
 #include <utility>
 
+#include "support/base/checksum.hpp"
 #include "support/base/display/visible.hpp"
+#include "zookeeper/history/tree_images.hpp"
 #include "zookeeper/wire/zookeeper/access_requests.hpp"
 
 namespace quorate::recovery {
@@ -17,7 +19,8 @@ namespace {
 std::unexpected<Error> too_many_rules() {
   return failure(ErrorCode::refused,
                  "the later restrictions do not fit beside the access rules of this data. Nothing was changed. To give "
-                 "them up, use quorate restore or quorate rescue with a new directory, and without the journal");
+                 "them up, use quorate restore --drop-protection, or quorate rescue with a new directory, and without "
+                 "the journal");
 }
 
 std::set<std::string_view> guarded_paths(const tree::AccessTable& rules) {
@@ -64,6 +67,41 @@ bool replay_after(tree::AccessTable& rules, const RuleSteps& steps, std::uint64_
   return std::ranges::all_of(steps, [&](const formats::RuleStep& step) {
     return step.zxid <= zxid || rules.replay(change_of_step(step)) != tree::Status::quota_exceeded;
   });
+}
+
+// Gives the znodes of `survivor` their later ACLs where those deny more, and adds them to `carried`.
+void carry_acls(storage::Disk& disk, replica::Survivor& survivor, const formats::DataEnd& end,
+                const std::vector<KnownRules>& known, CarriedRules& carried) {
+  constexpr std::size_t named_max = 10;
+  LatestAcls latest;
+  std::set<std::pair<std::string, std::uint64_t>> journals;
+  for (const KnownRules& source : known) {
+    if (!reaches_beyond(source, end)) {
+      continue;
+    }
+    latest.add(source.acls);
+    if (!source.journal.directory.empty() &&
+        journals.emplace(source.journal.directory, source.journal.cluster_high).second) {
+      journal::Journal journal(disk, source.journal);
+      (void)journal.load_index(0);
+      latest.add(journal, static_cast<std::int64_t>(end.zxid));
+    }
+  }
+  const LatestAcls tightened = tightened_acls(survivor.tree(), latest);
+  if (tightened.all().empty()) {
+    return;
+  }
+  carried.text +=
+      fmt::format("ACLs: {} znodes keep a later ACL, because it denies something that the earlier one permits:\n",
+                  tightened.all().size());
+  std::size_t count = 0;
+  for (const auto& [znode, version] : tightened.all()) {
+    survivor.put_back_acl(znode.path, history::acl_views(version.acl), version.aversion);
+    carried.digest = checksum(fmt::format("{} {}", znode.path, version.aversion), carried.digest) | 1U;
+    if (++count <= named_max + 1) {
+      carried.text += fmt::format("  {}\n", count <= named_max ? visible_text(znode.path) : "and others");
+    }
+  }
 }
 
 }  // namespace
@@ -136,7 +174,7 @@ Result<tree::AccessTable> latest_rules(const tree::AccessTable& kept, const form
   return latest;
 }
 
-Result<CarriedRules> carry_restrictions(replica::Survivor& survivor, const formats::DataEnd& end,
+Result<CarriedRules> carry_restrictions(storage::Disk& disk, replica::Survivor& survivor, const formats::DataEnd& end,
                                         const std::vector<KnownRules>& known) {
   const tree::AccessTable& rules = survivor.tree().access();
   const Result<tree::AccessTable> latest = latest_rules(rules, end, known);
@@ -158,10 +196,12 @@ Result<CarriedRules> carry_restrictions(replica::Survivor& survivor, const forma
   }
   CarriedRules carried{.digest = steps->empty() ? 0 : rules.digest() | 1U};
   carried.text = fmt::format(
-      "access: {} rules of quorate access are kept. Changes after zxid 0x{:x} are lost, except for the restrictions "
+      "access: {} rules of quorate access are kept. Their changes after zxid 0x{:x} are lost, except for the "
+      "restrictions "
       "that this server's files show{}\n{}{}",
       rules.size(), end.zxid, steps->empty() ? ". There are none" : ". These are carried over:", list,
       describe_lost_rules(seen, rules, end.zxid));
+  carry_acls(disk, survivor, end, known, carried);
   return carried;
 }
 

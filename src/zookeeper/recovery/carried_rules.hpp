@@ -1,6 +1,6 @@
 #pragma once
 
-// Carries the restrictions that a recovery knows into the first state of its new cluster.
+// Carries the restrictions that a recovery knows into the first state of its new cluster.
 
 #include <cstdint>
 #include <string>
@@ -22,12 +22,12 @@ Result<tree::AccessTable> latest_rules(const tree::AccessTable& kept, const form
                                        std::vector<KnownRules> known);
 
 struct CarriedRules {
-  std::uint64_t digest = 0;  // It is 0 if nothing was carried over, and otherwise identifies the resulting rules.
+  std::uint64_t digest = 0;  // It is 0 if nothing was carried over, and otherwise identifies the result.
   std::string text{};        // Whole lines about what was carried over, and what is lost.
 };
 
 // Adds the restrictions in `known` to `survivor`, whose data ends at `end`. After an error, it is unchanged.
-Result<CarriedRules> carry_restrictions(replica::Survivor& survivor, const formats::DataEnd& end,
+Result<CarriedRules> carry_restrictions(storage::Disk& disk, replica::Survivor& survivor, const formats::DataEnd& end,
                                         const std::vector<KnownRules>& known);
 
 }  // namespace quorate::recovery

@@ -192,7 +192,7 @@ Result<Written> go_on(const Environment& environment, SavedState& state, const s
   replica::Survivor survivor(std::move(state.restored), Prng(environment.random()));
   const Result<std::size_t> sessions = survivor.end_sessions();
   const Result<CarriedRules> carried =
-      sessions ? carry_restrictions(survivor, state.end, known) : std::unexpected(sessions.error());
+      sessions ? carry_restrictions(environment.disk, survivor, state.end, known) : std::unexpected(sessions.error());
   Result<void> done = carried ? Result<void>() : std::unexpected(carried.error());
   if (target != nullptr && done) {
     done = target->write(survivor, host::with_additions(state.backup, carried->digest), state.end, node);
@@ -297,6 +297,9 @@ Result<std::string> restore(const Environment& environment, const RestoreOptions
       state->end, read_folder_reach(environment.disk, path + "/history", state->backup.source, state->end.zxid));
   known.push_back(read_journal_rules(environment.disk, options.point ? options.point->journal : path + "/history",
                                      state->backup.source));
+  if (options.drops_protection) {
+    known.clear();
+  }
   options.on_step("writing the data directory");
   const Result<Written> written = go_on(environment, *state, known, &target, options.node);
   if (!written) {

@@ -31,6 +31,7 @@ struct RestoreOptions {
   TargetOptions to;
   NodeId node{};
   std::optional<PointInTime> point{};
+  bool drops_protection = false;  // The user consents to losing the later restrictions too.
   std::function<void(std::string_view step)> on_step = [](std::string_view) {};  // It reports the progress.
 };
 

@@ -24,9 +24,11 @@
 namespace quorate::recovery {
 namespace {
 
-// Collects the changes of rules while a log is replayed. A request that the server has refused changes none.
+// Collects the changes of rules and ACLs while a log is replayed. A request that the server has refused changes none.
 class RuleCollector final : public tree::ChangeSink {
  public:
+  explicit RuleCollector(LatestAcls* acls) : acls_(acls) {}
+
   [[nodiscard]] std::vector<formats::RuleStep> take() { return std::move(steps_); }
 
   void begin_entry(Zxid zxid, WallTime /*time*/) override { zxid_ = static_cast<std::uint64_t>(raw(zxid)); }
@@ -34,7 +36,11 @@ class RuleCollector final : public tree::ChangeSink {
     steps_.push_back({.zxid = zxid_, .change = wire::encode_access_change(step)});
   }
   void set_author(const tree::ChangeAuthor& /*author*/) override {}
-  void add(const tree::ZnodeChange& /*change*/) override {}
+  void add(const tree::ZnodeChange& change) override {
+    if (acls_ != nullptr) {
+      acls_->add(change);
+    }
+  }
   void drop_changes() override {}
   void end_entry() override {}
   void separate_later_entries() override {}
@@ -44,21 +50,23 @@ class RuleCollector final : public tree::ChangeSink {
   void skip_to(Zxid /*zxid*/, WallTime /*time*/) override {}
 
  private:
+  LatestAcls* acls_;
   std::uint64_t zxid_ = 0;
   std::vector<formats::RuleStep> steps_;
 };
 
-bool requests_rule_change(const raft::Entry& entry) {
+bool is_request(const raft::Entry& entry, wire::Opcode opcode) {
   std::vector<tree::Identity> scratch;
   const auto command =
       entry.kind == raft::EntryKind::command ? wire::decode_command(entry.command.view(), scratch) : wire::Command{};
-  return command && command->kind == wire::CommandKind::client_request &&
-         command->opcode == wire::Opcode::change_access;
+  return command && command->kind == wire::CommandKind::client_request && command->opcode == opcode;
 }
 
-// Returns the range of the entries after the snapshot, with the changes that `known` may lack.
+// Returns the range of the entries after the snapshot, with the changes that `known` may lack. If `acls` is set, the
+// ACLs that those entries set are added to it.
 formats::RuleLog read_logged_rules(const Environment& environment, storage::DataDirectory& directory,
-                                   Result<storage::Recovery> recovery, const formats::RuleLog& known) {
+                                   Result<storage::Recovery> recovery, const formats::RuleLog& known,
+                                   LatestAcls* acls = nullptr) {
   if (!recovery) {
     return {};
   }
@@ -68,7 +76,9 @@ formats::RuleLog read_logged_rules(const Environment& environment, storage::Data
   found.through = found.after + log.entries.size();
   const auto is_news = [&](const raft::Entry& entry) {
     const std::uint64_t zxid = base + raw(entry.index);
-    return (zxid <= known.after || zxid > known.through) && requests_rule_change(entry);
+    return ((zxid <= known.after || zxid > known.through) && is_request(entry, wire::Opcode::change_access)) ||
+           (acls != nullptr &&
+            (is_request(entry, wire::Opcode::set_acl) || is_request(entry, wire::Opcode::guarded_set_acl)));
   };
   if (std::ranges::none_of(log.entries, is_news)) {
     return found;
@@ -79,7 +89,7 @@ formats::RuleLog read_logged_rules(const Environment& environment, storage::Data
   if (!inspection) {
     return {};
   }
-  RuleCollector collector;
+  RuleCollector collector(acls);
   const replica::Survivor replay(state_of_directory(directory, inspection->recovery, std::move(tree)).restored, Prng(0),
                                  &collector);
   found.steps = collector.take();
@@ -94,7 +104,9 @@ KnownRules read_directory_rules(const Environment& environment, const storage::P
     return known;
   }
   WallTime snapshot_time{};
+  SnapshotAcls acls;
   const auto note = [&](const tree::SnapshotItem& item) {
+    acls.add(item);
     if (const auto* rule = std::get_if<tree::AccessRule>(&item)) {
       (void)known.snapshot_rules.replay({.rule = *rule});  // The rules of one snapshot fit into a table.
     } else if (const auto* state = std::get_if<tree::StateImage>(&item)) {
@@ -105,12 +117,14 @@ KnownRules read_directory_rules(const Environment& environment, const storage::P
   const auto reset = [&] {
     known.snapshot_rules = {};
     snapshot_time = {};
+    acls = {};
   };
   Result<storage::Recovery> recovery =
       storage::recover(directory, wire::sink_of({.reset = reset, .item = note}), environment.executor);
   if (!recovery) {
     return known;
   }
+  known.acls = std::exchange(acls, {}).finish();
   const storage::Identity& identity = directory.identity();
   raft::Recovered& log = recovery->log.recovered;
   const Zxid base = recovery->header ? recovery->header->zxid_base : Zxid{};
@@ -127,7 +141,7 @@ KnownRules read_directory_rules(const Environment& environment, const storage::P
   known.time_ms = std::max(known.time_ms, end.time_ms);
   // A log that has aborted its server could abort this command too, and may have been set aside for that reason.
   if (!log.entries.empty() && !is_set_aside && !host::read_abort_record(environment.disk, paths.data)) {
-    merge_rules(known.log, read_logged_rules(environment, directory, std::move(recovery), known.log));
+    merge_rules(known.log, read_logged_rules(environment, directory, std::move(recovery), known.log, &known.acls));
   }
   known.log.through = std::max(known.log.through, end.zxid);
   return known;
@@ -173,7 +187,8 @@ KnownRules read_journal_rules(storage::Disk& disk, const std::string& folder, pa
   const history::Range all{.through = end.last};
   return {.log = rule_log_of(read_rules(journal, all).value_or(history::RuleChanges{.unknown = {all}}),
                              static_cast<std::uint64_t>(all.through)),
-          .time_ms = static_cast<std::uint64_t>(end.last_time)};
+          .time_ms = static_cast<std::uint64_t>(end.last_time),
+          .journal = journal.config()};
 }
 
 KnownRules read_journal_rules(storage::Disk& disk, const storage::Paths& paths) {

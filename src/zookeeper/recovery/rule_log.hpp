@@ -11,6 +11,7 @@
 #include "replicated_log/formats/peer/server_report.hpp"
 #include "replicated_log/paxos/cluster.hpp"
 #include "zookeeper/history/rule_changes.hpp"
+#include "zookeeper/recovery/carried_acls.hpp"
 #include "zookeeper/recovery/environment.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 
@@ -25,6 +26,8 @@ struct KnownRules {
   // The positions (cluster and zxid) up to which the snapshot includes all writes. The first is the snapshot's own. If
   // its cluster was restored from other data, the second is the end of that data. It is empty without a snapshot.
   std::vector<formats::DataEnd> snapshot_includes{};
+  LatestAcls acls{};  // From the snapshot and the log. Those in the journal are read only when they are needed.
+  journal::JournalConfig journal{};
 };
 
 // `through` is the last zxid that the search has covered.

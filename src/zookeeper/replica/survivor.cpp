@@ -1,6 +1,7 @@
 #include "zookeeper/replica/survivor.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -126,6 +127,19 @@ Result<std::size_t> Survivor::end_sessions() {
 void Survivor::put_back_rule(const tree::AccessChange& step) {
   const tree::Status status = replica_.tree().put_back_rule(step);
   ensure(status == tree::Status::ok, "the rule fits into the table");
+}
+
+void Survivor::put_back_acl(std::string_view path, tree::AclView acl, std::int32_t aversion) {
+  tree::ZnodeState state = tree().state_of(path).value();
+  const std::string data(state.data);
+  state.data = is_null(state.data) ? state.data : data;
+  state.acl = acl;
+  state.aversion = aversion;
+  if (state.kind == tree::ZnodeKind::ephemeral) {  // put_back() takes only a new one.
+    (void)replica_.tree().take_out(path);
+  }
+  const tree::Status status = replica_.tree().put_back(path, state);
+  ensure(status == tree::Status::ok, "an existing znode can be overwritten");
 }
 
 std::vector<tree::SnapshotItem> Survivor::items() {

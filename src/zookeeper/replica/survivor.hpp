@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string_view>
 #include <vector>
 
 #include "replicated_log/node/rescue.hpp"
@@ -31,6 +32,8 @@ class Survivor {
   Result<std::size_t> end_sessions();
   // Adds or removes a rule as Tree::put_back_rule() does. It must be valid, and fit into the table.
   void put_back_rule(const tree::AccessChange& step);
+  // Replaces the ACL of a znode, which must exist.
+  void put_back_acl(std::string_view path, tree::AclView acl, std::int32_t aversion);
   // The assumed_session_timeout_ms() of the state before its sessions ended.
   [[nodiscard]] std::int32_t session_timeout_ms() const { return session_timeout_ms_; }
   // Returns the snapshot header to use when this state is written as the first snapshot of the new `cluster`.

@@ -7,6 +7,7 @@
 #include "support/base/text.hpp"
 #include "support/net/clock.hpp"
 #include "zookeeper/subtree_blocking/calls.hpp"
+#include "zookeeper/wire/zookeeper/client/changes.hpp"
 
 namespace quorate::cli::past {
 namespace {
@@ -68,9 +69,13 @@ history::PageSource HistoryReader::pages() {
 zk::Result<void> HistoryReader::explained(zk::Result<void> result) const {
   result = pages_.with_last_gap(std::move(result));
   const zk::Code code = result ? zk::Code::ok : result.error().code;
-  if (code == zk::Code::no_auth || code == zk::Code::limit_reached) {
+  if (code == zk::Code::no_auth && result.error().message.contains(wire::concealed_text)) {
     result.error().message +=
-        code == zk::Code::no_auth ? "; log in with --auth, or choose a smaller subtree" : "; choose a smaller subtree";
+        "; log in with --auth as the super user, an operator, or a login with a grant for the path";
+  } else if (code == zk::Code::no_auth) {
+    result.error().message += "; log in with --auth, or choose a smaller subtree";
+  } else if (code == zk::Code::limit_reached) {
+    result.error().message += "; choose a smaller subtree";
   }
   return result;
 }

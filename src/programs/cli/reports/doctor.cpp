@@ -121,7 +121,8 @@ Result<Examination> examine_with(const ReportOptions& options, const server::Con
   if (local == nullptr || local->is_usable()) {
     Result<Examination> found = examine(options, local == nullptr ? nullptr : &local->config);
     if (!found && found.error().code == ErrorCode::refused) {
-      found.error().message += ". On a server's host, --config FILE also works while it is stopped";
+      found.error().message += found.error().message.ends_with('.') ? "" : ".";
+      found.error().message += " On a server's host, --config FILE also works while it is stopped";
     }
     return found;
   }

@@ -115,6 +115,18 @@ Result<Property> parse_logical_line(std::string_view text, int line) {
                   .needless_escapes = in_value};
 }
 
+// A password line that lacks its equals sign is one unknown key, which would be logged.
+void hide_secret_in_key(Property& property) {
+  const std::string key = lower(property.key);
+  for (const std::string_view ending : {"store.password", "superpassword", "superdigest"}) {
+    const std::size_t at = key.find(ending);
+    if (at != std::string::npos && property.value.empty() && !key.ends_with(ending) &&
+        !key.ends_with(".passwordpath")) {
+      property.key = property.key.substr(0, at + ending.size()) + "(hidden)";
+    }
+  }
+}
+
 }  // namespace
 
 std::size_t find_secret(std::string_view text) {
@@ -175,6 +187,7 @@ Result<std::vector<Property>> parse_properties(std::string_view bytes) {
     if (!property) {
       return std::unexpected(property.error());
     }
+    hide_secret_in_key(*property);
     property->uncut_value = hide_secret(property->key, property->value);
     // In UTF-16, a setting that `echo` has appended reads as Chinese characters, and would pass as an unknown key.
     if (is_utf16 && !std::ranges::all_of(property->key, [](unsigned char c) { return c < 0x80; })) {

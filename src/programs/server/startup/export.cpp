@@ -115,7 +115,8 @@ Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Pat
   if (!exposed.empty() && !drops_protection) {
     return failure(ErrorCode::refused,
                    fmt::format("ZooKeeper has no grants or revocations, so the export would open what they protect:{}\n"
-                               "Nothing was written. Protect these znodes with quorate acl, or add --drop-protection",
+                               "Nothing was written. Protect such znodes with quorate acl. Take a revoked login out of "
+                               "your ACLs, and then reinstate it with quorate access. Or add --drop-protection",
                                exposed));
   }
   if (const auto made = disk.make_directory(to); !made) {

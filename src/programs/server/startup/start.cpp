@@ -29,6 +29,7 @@
 #include "replicated_log/host/startup/open_data.hpp"
 #include "replicated_log/host/startup/start_plan.hpp"
 #include "replicated_log/storage/opening/recovery.hpp"
+#include "replicated_log/storage/posix_disk.hpp"
 #include "replicated_log/storage/snapshot/install.hpp"
 #include "support/base/ensure.hpp"
 #include "support/net/clock.hpp"

@@ -44,8 +44,15 @@ bool Request::is_local() const {
   const auto is_of_proxy = [](const Field& field) {
     return field.name.contains("forwarded") || field.name.ends_with("-ip") || field.name == "via";
   };
-  const std::optional<Address> peer = parse_address(peer_host, 0);
-  return peer && peer->is_loopback() && std::ranges::none_of(headers, is_of_proxy);
+  const auto is_loopback = [](std::string_view host) {
+    const std::optional<Address> address = parse_address(host, 0);
+    return address && address->is_loopback();
+  };
+  // A proxy that only passes bytes on leaves the name under which its client has reached it. A local client that
+  // connects to the wildcard address reaches loopback.
+  const std::string host = lower(parse_host_port(header("host").value_or("localhost"), 80).value_or(HostPort{}).host);
+  const bool names_loopback = host == "localhost" || host == "0.0.0.0" || host == "::" || is_loopback(host);
+  return is_loopback(peer_host) && names_loopback && std::ranges::none_of(headers, is_of_proxy);
 }
 
 bool parse_target(std::string_view target, Request& into) {

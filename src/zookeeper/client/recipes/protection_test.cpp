@@ -85,6 +85,18 @@ TEST_F(ProtectionTest, WhoeverMayCreateALockMayReleaseIt) {
   }
 }
 
+TEST_F(ProtectionTest, NobodyWhoHoldsLessThanTheCallerGainsByItsRecipe) {
+  create("/inbox", {own.front(), {zk::permission::create | zk::permission::read, "world", "anyone"}});
+  for (const std::string queue : {"/inbox/copied-by-the-server", "/inbox/copied-by-the-client"}) {
+    QueueProducer producer(queue);
+    const std::string item = queue + "/entries/" + put(ann, producer);
+    for (const std::string& path : {queue, queue + "/entries", item}) {
+      EXPECT_EQ(read(ann, path).value().acl, read(ann, "/inbox").value().acl) << path;
+    }
+    ann.session().start_reading_parent_acls();
+  }
+}
+
 TEST_F(ProtectionTest, AnExplicitDefaultWins) {
   create("/team", own);
   zk::Options options = login("ann");

@@ -59,12 +59,16 @@ class AclSplicer {
   void append_acl(tree::AclId id, std::int32_t added) {
     const tree::AclView acl = tree_.acls().entries(id);
     const bool adds_read = added != 0 && !tree_.allows(id, tree::permission::read, caller_);
+    std::int32_t caller = 0;
+    for (const std::int32_t each : {tree::permission::write, tree::permission::create, tree::permission::remove}) {
+      caller |= tree_.allows(id, each, caller_) ? each : 0;
+    }
     wire::Writer writer(result_);
     writer.write_int(static_cast<std::int32_t>(acl.size()));
     for (const tree::AclEntry& entry : acl) {
       const bool creates = (entry.permissions & tree::permission::create) != 0;
       const std::int32_t holds = entry.permissions | (adds_read && creates ? tree::permission::read : 0);
-      writer.write_int(wire::inherited_permissions(holds, added));
+      writer.write_int(wire::inherited_permissions(holds, added, caller));
       writer.write_string(entry.identity.scheme);
       writer.write_string(entry.identity.id);
     }

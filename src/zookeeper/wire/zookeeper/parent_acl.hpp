@@ -20,11 +20,14 @@ inline constexpr std::string_view parent_acl_fact = "parentAcl";
 }
 
 // Returns what an entry that `holds` these permissions at the parent gets at the child. Whoever may read the parent and
-// change its children takes part in a recipe there, and gets `added` too. `added` never gives read or admin.
-[[nodiscard]] constexpr std::int32_t inherited_permissions(std::int32_t holds, std::int32_t added) {
+// change its children takes part in a recipe there, and gets `added` too, unless it holds less than the `caller` does
+// at the parent. `added` never gives read or admin.
+[[nodiscard]] constexpr std::int32_t inherited_permissions(std::int32_t holds, std::int32_t added,
+                                                           std::int32_t caller) {
   constexpr std::int32_t changes_children = tree::permission::create | tree::permission::remove;
   const bool takes_part = (holds & tree::permission::read) != 0 && (holds & changes_children) != 0;
-  return takes_part ? holds | (added & (changes_children | tree::permission::write)) : holds;
+  constexpr std::int32_t changes = changes_children | tree::permission::write;
+  return takes_part && (caller & changes & ~holds) == 0 ? holds | (added & changes) : holds;
 }
 
 }  // namespace quorate::wire
