@@ -250,7 +250,7 @@ Result<std::string> AdminPort::ask_older_release(const net::Address& address) {
   };
   constexpr std::string_view start = R"({"cluster":")";
   if (get("/api/v1/changes?path=/") && answer.starts_with(start)) {
-    const std::string id = answer.substr(start.size(), answer.find('"', start.size()) - start.size());
+    std::string id = answer.substr(start.size(), answer.find('"', start.size()) - start.size());
     if (!id.empty()) {
       return id;
     }
