@@ -6,6 +6,7 @@ Without the binaries of those releases, it only replays a greeting of 0.6.0.
 import contextlib
 import json
 import socket
+import types
 
 from harness import cases, protocol, servers, waiting
 from harness.admin_servers import trio
@@ -53,14 +54,14 @@ def guarded_set_acl(member, path):
 
 def use_level(options, cluster, level):
     """Release 0.7.0 raises its level when a feature is first used, once the members have reported theirs."""
-    first = cluster.members[1]
+    first, older = cluster.members[1], types.SimpleNamespace(quorate=options.older)
     dump = json.dumps({"format": "quorate-dump", "version": 1, "znodes": [{"path": "/", "counter": 1000}]})
 
     def is_reached():
         if level == 6:
-            run_at(options, first, "load", "/counted", "--overwrite", text=dump, code=None)
+            run_at(older, first, "load", "/counted", "--overwrite", text=dump, code=None)
         elif level == 12:
-            try_run(options, "access", "close", "/closed", *at(first), *SUPER)
+            try_run(older, "access", "close", "/closed", *at(first), *SUPER)
         elif level == 13:
             guarded_set_acl(first, "/owned")
         return levels([first]) == {level}
