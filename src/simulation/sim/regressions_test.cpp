@@ -62,7 +62,7 @@ TEST_F(Regressions, a_power_failure_tears_the_identity_of_the_only_holder_of_an_
   add(Strike::rot, 3501, 100, s2, 0, 2);
   add(Strike::rot, 3502, 100, s1);
   options_.seconds = 5;
-  seek("last copies whose server lost its vote", 1904, [](Knobs& knobs) { knobs.fatal_per_mille = 600; });
+  seek("last copies whose server lost its vote", 3798, [](Knobs& knobs) { knobs.fatal_per_mille = 600; });
 }
 
 TEST_F(Regressions, a_server_joins_through_a_member_without_bootstrap_records) {
@@ -70,7 +70,7 @@ TEST_F(Regressions, a_server_joins_through_a_member_without_bootstrap_records) {
   add(Strike::wipe, 2200, 100, s3);
   options_.servers = 5;
   options_.seconds = 3;
-  seek("joins through a member without bootstrap records", 10);
+  seek("joins through a member without bootstrap records", 1004);
 }
 
 TEST_F(Regressions, chunks_of_a_failed_transfer_are_still_queued_when_the_next_one_begins) {
@@ -88,23 +88,23 @@ TEST_F(Regressions, a_leader_finds_its_state_wrong_just_before_an_acknowledgemen
   add(Strike::flip, 3000, 0, leader, 1);
   add(Strike::starve, 3000, 17'000, leader, 30'000);
   options_.seconds = 20;
-  seek("acknowledgements that a diverged leader dropped", 16);
+  seek("acknowledgements that a diverged leader dropped", 281);
 }
 
 TEST_F(Regressions, the_header_of_a_running_sole_voters_segment_is_damaged) {  // R-126, F-004
-  add(Strike::zeros, 500, 100, s1, 0, 3);
+  add(Strike::zeros, 1, 100, s1, 0, 3);  // This is before its first write, which the damage would already lose.
   options_.servers = 1;
   options_.seconds = 2;
-  seek("damage that would void the next entries of a needed server", 24, [](Knobs& knobs) { knobs.learners = 1; });
+  seek("damage that would void the next entries of a needed server", 3, [](Knobs& knobs) { knobs.learners = 1; });
 }
 
 // The first edit gives all files groups, and the leader is paused before it acts on that. The second takes them back.
 TEST_F(Regressions, a_paused_leader_resumes_with_old_reports_of_the_files) {
-  add(Strike::edit_files, 13'073, 1183, leader, 805'513);
-  add(Strike::pause, 15'718, 8259, s2);
-  add(Strike::edit_files, 21'098, 1144, leader, 506'877);
-  options_ = {.profile = "clocks", .program = ProgramKind::recipes, .seconds = 22};
-  seek("changes beside an unread report of a file", 1'357'258'806, [](Knobs& knobs) {
+  add(Strike::edit_files, 2000, 1183, leader, 805'513);
+  add(Strike::pause, 4645, 8259, leader);
+  add(Strike::edit_files, 10'025, 1144, leader, 506'877);
+  options_ = {.profile = "calm", .program = ProgramKind::replica, .servers = 3, .seconds = 11};
+  seek("changes beside an unread report of a file", 1, [](Knobs& knobs) {
     knobs.scenario = Scenario::files;
     knobs.has_groups = true;
     knobs.groups = {};
@@ -135,7 +135,7 @@ TEST_F(Regressions, a_restarted_leader_takes_back_a_reconfig_just_as_a_server_mo
   }
   options_.program = ProgramKind::replica;
   options_.seconds = 3;
-  seek("reconfigs of all addresses that were taken back during a move", 51);
+  seek("reconfigs of all addresses that were taken back during a move", 169);
 }
 
 TEST_F(Regressions, a_leader_removes_itself_before_two_clocks_have_agreed) {

@@ -229,7 +229,7 @@ TEST(World, a_write_that_takes_too_long_is_found_out) {
 // F-004, R-124 to
 TEST(World, damage_at_any_time_is_repaired_and_nothing_is_lost) {
   std::map<std::string, std::uint64_t> goals;
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 17; ++seed) {
     const Report report = run(make_plan(seed, PlanOptions{.profile = "rot"}));
     EXPECT_FALSE(report.violation) << seed << ": " << report.violation->invariant << " " << report.violation->words;
     for (const auto& [goal, count] : report.goals) {
@@ -349,7 +349,7 @@ TEST(World, a_trace_tells_the_life_of_an_entry_in_its_order) {
     if (event == "\"send\"") {  // The fields of a message may name an index too.
       return;
     }
-    if (entry.empty() && event == "\"propose\"") {
+    if (entry.empty() && event == "\"propose\"" && std::stoull(field("\"index\":")) > 20) {  // After the raise.
       entry = field("\"index\":");
     }
     std::vector<std::string>& life = lives[std::stoul(field("\"server\":"))];

@@ -88,19 +88,16 @@ void carry_acls(storage::Disk& disk, replica::Survivor& survivor, const formats:
     }
   }
   const LatestAcls tightened = tightened_acls(survivor.tree(), latest);
-  if (tightened.all().empty()) {
-    return;
-  }
-  carried.text +=
-      fmt::format("ACLs: {} znodes keep a later ACL, because it denies something that the earlier one permits:\n",
-                  tightened.all().size());
   std::size_t count = 0;
   for (const auto& [znode, version] : tightened.all()) {
     survivor.put_back_acl(znode.path, history::acl_views(version.acl), version.aversion);
     carried.digest = checksum(fmt::format("{} {}", znode.path, version.aversion), carried.digest) | 1U;
-    if (++count <= named_max + 1) {
-      carried.text += fmt::format("  {}\n", count <= named_max ? visible_text(znode.path) : "and others");
+    if (++count <= named_max) {
+      carried.text += fmt::format("  the later ACL of {}\n", visible_text(znode.path));
     }
+  }
+  if (count > named_max) {
+    carried.text += fmt::format("  the later ACLs of {} more znodes\n", count - named_max);
   }
 }
 
@@ -194,14 +191,13 @@ Result<CarriedRules> carry_restrictions(storage::Disk& disk, replica::Survivor& 
       merge_rules(seen, source.log);
     }
   }
-  CarriedRules carried{.digest = steps->empty() ? 0 : rules.digest() | 1U};
-  carried.text = fmt::format(
-      "access: {} rules of quorate access are kept. Their changes after zxid 0x{:x} are lost, except for the "
-      "restrictions "
-      "that this server's files show{}\n{}{}",
-      rules.size(), end.zxid, steps->empty() ? ". There are none" : ". These are carried over:", list,
-      describe_lost_rules(seen, rules, end.zxid));
+  CarriedRules carried{.digest = steps->empty() ? 0 : rules.digest() | 1U, .text = list};
   carry_acls(disk, survivor, end, known, carried);
+  carried.text = fmt::format(
+      "access: {} rules of quorate access are kept. Changes after zxid 0x{:x} are lost, except for the restrictions "
+      "that this server's files show{}\n{}{}",
+      rules.size(), end.zxid, carried.digest == 0 ? ". There are none" : ". These are carried over:", carried.text,
+      describe_lost_rules(seen, rules, end.zxid));
   return carried;
 }
 

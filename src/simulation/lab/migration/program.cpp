@@ -140,6 +140,11 @@ class SwitchRun : private Immovable {
     stage().start_zookeeper = [this](Id voter) { start_zookeeper(voter); };
     stage().kill_zookeeper = [this](Id voter) { stop_zookeeper(voter); };
     has_bad_layouts_ = random_.chance(1, 2);
+    for (const sim::Fault& fault : plan_.faults) {
+      ensure(fault.kind == sim::Fault::Kind::isolate, "a test aims no other fault");
+      simulation_.after(fault.at_us,
+                        [this, fault] { isolate(stage().server(static_cast<Id>(raw(fault.server))), fault.for_us); });
+    }
     every(ms(1), ms(random_.between(5, 60)), [this] { write(); });
     every(ms(20), ms(200), [this] { operate(); });
     every(ms(50), ms(random_.between(300, 3000)), [this] { disturb(); });

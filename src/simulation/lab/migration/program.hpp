@@ -10,6 +10,7 @@
 
 namespace quorate::lab::migration {
 
+// The run draws its own faults. Those of `plan` are added, and must each isolate one of Quorate's servers.
 [[nodiscard]] sim::Report run(const sim::Plan& plan, const sim::Trace::Sink& sink);
 
 }  // namespace quorate::lab::migration
