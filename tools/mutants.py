@@ -71,7 +71,7 @@ PROGRAMS = [
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
 LIBRARY_RULES = re.compile(r"R-(322|508|614|615)")
-RECOVERY_RULES = re.compile(r"R-43[0-9]")
+RECOVERY_RULES = re.compile(r"R-43[0-9]|A-308")
 # Mutants of repair show only when stored data is damaged, which few runs of the default profile do.
 DAMAGE_OPTIONS = ["--profile", "rot"]
 # These mutants need a situation that only some runs of one profile have.

@@ -122,7 +122,7 @@ test("a refused request opens no password dialog", async (context) => {
 });
 
 test("the page of another site can neither read znodes nor use a login that the browser adds", async (context) => {
-  const cluster = await startCluster({ servers: 1 });
+  const cluster = await startCluster({ servers: 1, settings: ["admin.consoleHosts=zk.example"] });
   context.after(() => cluster.stop());
   const browser = await launch(NAMES);
   context.after(() => browser.close());
