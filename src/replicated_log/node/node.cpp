@@ -215,8 +215,10 @@ Result<void> Node::receive(NodeId from, raft::Message&& message) {
       return valid;
     }
     (void)disk_.trim(found->part);
-  } else if (const auto read = is_forming_ ? raft::read_request_in(message) : std::nullopt) {
-    core_.refuse_read(from, *read);  // The follower would start serving if its read index were confirmed.
+  } else if (const auto read = is_forming_ ? raft::read_request_in(message) : std::nullopt;
+             read && read->term <= core_.term()) {
+    // The follower would start serving if its read index were confirmed. The core must still see a new term.
+    core_.refuse_read(from, *read);
     return {};
   } else if (std::holds_alternative<raft::TimeoutNow>(message) && disk_.disk_space() != DiskSpace::enough) {
     return {};  // Leadership should go to a server that has disk space.

@@ -76,6 +76,13 @@ TEST_F(FormingCluster, serves_nobody_and_expires_no_session_without_a_majority) 
   cluster_.run_until([this] { return origin().tree().sessions().size() == 0; });
 }
 
+TEST_F(FormingCluster, adopts_the_newer_term_of_a_query_for_a_read) {
+  join(2);
+  const Term newer{raw(origin().core().term()) + 1};
+  ASSERT_TRUE(cluster_.forge(2, 1, raft::Message(raft::TermQuery{.term = newer, .attempt = 1})));
+  EXPECT_EQ(origin().core().term(), newer);
+}
+
 TEST_F(FormingCluster, takes_its_time_from_a_majority_of_the_listed_voters) {
   constexpr std::int64_t downtime_ms = 60'000;
   constexpr std::int64_t error_ms = 3'600'000;
