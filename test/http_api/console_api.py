@@ -90,7 +90,7 @@ def parameters(server, client):
 
 def guards(server, client):
     same(web.get(server.admin_port, "/", {"Host": "other.example"}).status, 403, "the page under a foreign name")
-    for host, status in [("other.example", 403), ("localhost:1", 200), ("zk.example:443", 200)]:
+    for host, status in [("other.example", 403), ("localhost:1", 200), ("zk.example:443", 401)]:
         browser = Api(server, Host=host, **{"User-Agent": "Mozilla/5.0"})
         same(browser.get("znode", path="/")["status"], status, f"Host: {host}")
     for method, target, allowed in (("GET", "/api/v1/znode/set", "POST"), ("DELETE", "/api/v1/znode", "GET, HEAD"),

@@ -25,6 +25,7 @@ from harness.sasl import AUTH_FAILED, DIGEST, JAAS, begin_sasl, digest_client, e
 SECRET = "withheld"  # In the path and the data of the znodes.
 LOCK = f"/{SECRET}/x__lock__0000000000"
 COMMANDS = [f"/commands/{name}" for name in ("dump", "watches", "wchc", "watches_by_path", "wchp")]
+OPEN_READS = {"admin.anonymousReads": "true"}  # Otherwise a request under a name needs a login for znodes (W-702).
 BROWSER = {"Host": "other.example", "User-Agent": "Mozilla/5.0"}
 BOB, ANN, MADE_UP = ({"Authorization": each} for each in ("sasl bob:pw", "digest ann:pw", "digest made:up"))
 X509 = {"Authorization": "x509"}
@@ -221,7 +222,7 @@ def answered_challenges(site):
 
 
 def programs_under_any_name(site):
-    with site.server(site.sasl) as server, contextlib.closing(fill(site, server)):
+    with site.server({**site.sasl, **OPEN_READS}) as server, contextlib.closing(fill(site, server)):
         program = {"Host": "quorate"}
         deno = {**program, "User-Agent": "Deno/2.8.0", "Accept-Language": "*"}  # A page can send the same in a GET.
         for target in (f"/api/v1/znode?path=/{SECRET}", "/commands/dump"):
@@ -277,7 +278,8 @@ def refused_certificates(site):
 
 
 def foreign_hosts(site):
-    with site.server({**site.sasl, "admin.enableConsole": "false", "admin.consoleHosts": "zk.example"}) as server:
+    settings = {**site.sasl, **OPEN_READS, "admin.enableConsole": "false", "admin.consoleHosts": "zk.example"}
+    with site.server(settings) as server:
         client = fill(site, server)
         for target in COMMANDS:
             for headers, wanted in ((BROWSER, 403), ({**BROWSER, **web.SUPER}, 403),
