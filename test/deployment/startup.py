@@ -157,7 +157,7 @@ def encodings(options, home):
         said = run(options, "check-config", home / "zoo.cfg", code=INVALID)
         check("NUL bytes" in said and "is missing" not in said, f"the cause with {encoding}: {said}")
     (home / "zoo.cfg").write_text(text + "ssl.keyStore.passwordHUNTER2\n")
-    check("HUNTER2" not in run(options, "check-config", home / "zoo.cfg", code=None), "a password is shown")
+    check("HUNTER2" not in run(options, "check-config", home / "zoo.cfg"), "a password is shown")
     (home / "zoo.cfg").write_text(text + "".join(f"unknownKey{n}=1\n" for n in range(140000)))
     check("139900 more" in run(options, "check-config", home / "zoo.cfg"), "warnings are capped")
 

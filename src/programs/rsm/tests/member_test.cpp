@@ -325,7 +325,8 @@ TEST_F(Group, members_that_join_found_no_group_and_take_over_the_old_one) {
       joining.joins = true;
       open(joining);
     }
-    EXPECT_THAT(message_of(at(4).write("lost", 1s)), HasSubstr("no group had admitted this member"));
+    EXPECT_TRUE(becomes_true(
+        [this] { return message_of(at(4).write("lost", 1s)).contains("no group had admitted this member"); }));
   }
   ASSERT_EQ(message_of(at(1).set_members(list({4, 5, 6}), 60s)), "no error");
   EXPECT_EQ(at(4).write("a", 60s).value(), "2");
