@@ -1,7 +1,7 @@
 # Each module in src/GROUP/ declares its components, and cmake/products.cmake lists the components of each product.
 # docs/internals/build.md explains the build.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(quorate VERSION 0.8.0 LANGUAGES CXX)
 
 if(EMSCRIPTEN)

@@ -39,10 +39,8 @@ target_compile_options(quorate_flags INTERFACE
   -fno-omit-frame-pointer
   -fPIC -fno-semantic-interposition)  # The installed libraries hold the server's own objects, and link into shared objects.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # GCC 12 reports impossible paths inside the standard library with these.
-  target_compile_options(quorate_flags INTERFACE -Wno-null-dereference -Wno-restrict -Wno-array-bounds -Wno-stringop-overflow)
-  # GCC 12 and 14 report this for std::optional and std::variant, depending on which files share a unity batch.
-  target_compile_options(quorate_flags INTERFACE -Wno-maybe-uninitialized)
+  # GCC reports impossible paths inside the standard library with these, depending on which files share a unity batch.
+  target_compile_options(quorate_flags INTERFACE -Wno-null-dereference -Wno-array-bounds -Wno-stringop-overflow -Wno-maybe-uninitialized)
   # GCC collects its garbage less often, and on every machine alike. cmake/jobs.sh allows for the memory that this takes.
   target_compile_options(quorate_flags INTERFACE --param=ggc-min-heapsize=700000 --param=ggc-min-expand=40)
 endif()

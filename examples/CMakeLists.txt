@@ -1,6 +1,6 @@
 # Example programs, built against an installed Quorate:
 #   cmake -S examples -B build/examples -DCMAKE_PREFIX_PATH=PREFIX && cmake --build build/examples
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(quorate_examples LANGUAGES CXX)
 
 # The oldest version that has what these programs use. Later versions are accepted.

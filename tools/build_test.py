@@ -12,7 +12,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 GIB = 1 << 30
 # The real programs.cmake links three programs, each of which prints its name and then waits for the end of its input.
-MINIATURE = """cmake_minimum_required(VERSION 3.25)
+MINIATURE = """cmake_minimum_required(VERSION 4.4)
 project(miniature LANGUAGES CXX)
 include(cmake/components.cmake)
 file(GLOB watched CONFIGURE_DEPENDS src/programs/cli/*)

@@ -48,7 +48,7 @@ def problems_with_reports(home):
     for sanitizers, text, report in PROGRAMS:
         (home / "program.cpp").write_text(text)
         flags = [f"-fsanitize={sanitizers}"] if sanitizers else []
-        subprocess.run(["clang++-19", *flags, "program.cpp", "-o", "program"], cwd=home, check=True)
+        subprocess.run(["clang++-22", *flags, "program.cpp", "-o", "program"], cwd=home, check=True)
         done = run(home, sys.executable, ROOT / "test/run", "--sanitized", "careless.py", "--quorate", "program")
         if done.returncode != int(bool(report)) or report not in done.stdout:
             yield f"test/run did not report {report or 'success'}: {done}"

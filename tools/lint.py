@@ -138,7 +138,7 @@ def compile_alone(files: list[str], tree: pathlib.Path) -> bool:
     units = translation_units(tree)
     pattern = re.compile(r"(?<!\S)(?:-[DI]|-isystem\n).+")
     flags = dict.fromkeys(flag for _, words in units for flag in pattern.findall("\n".join(words)))
-    command = ["clang++-19", "-std=c++23", "-fsyntax-only", "-w", *"\n".join(flags).splitlines(), "-x", "c++"]
+    command = ["clang++-22", "-std=c++23", "-fsyntax-only", "-w", *"\n".join(flags).splitlines(), "-x", "c++"]
     with concurrent.futures.ThreadPoolExecutor(compilers_max()) as pool:
         results = list(pool.map(lambda name: passes(command, [name]), wanted))
     print(f"lint: {sum(results)} of {len(wanted)} files compile by themselves")

@@ -33,7 +33,7 @@ def problems(scratch):
         planted = scratch / path
         planted.parent.mkdir(parents=True, exist_ok=True)
         planted.write_text(text)
-        entry = {"file": str(planted), "command": f"clang++-19 -std=c++23 -o planted.o -c {planted}"}
+        entry = {"file": str(planted), "command": f"clang++-22 -std=c++23 -o planted.o -c {planted}"}
         (scratch / "tree/compile_commands.json").write_text(json.dumps([entry]))
         done = lint(scratch, path, [])
         if done.returncode != (1 if finding else 0) or (finding or "") not in done.stdout:
@@ -48,7 +48,7 @@ def problems(scratch):
 def problems_with_includes(scratch):
     """The file is exempt from the linters, and its prelude has the header that it lacks."""
     planted = scratch / "src/support/base/planted.cpp"
-    entry = {"file": str(planted), "command": f"clang++-19 -Xclang -include -Xclang cstddef -o planted.o -c {planted}"}
+    entry = {"file": str(planted), "command": f"clang++-22 -Xclang -include -Xclang cstddef -o planted.o -c {planted}"}
     (scratch / "tree/compile_commands.json").write_text(json.dumps([entry]))
     (scratch / "tools/lint_exempt.txt").write_text("src/support/base/planted.cpp\n")
     for include, code in [("", 1), ("#include <cstddef>\n", 0)]:

@@ -16,7 +16,7 @@ run_packages=(g++ cmake make ninja-build pkg-config ccache
   nlohmann-json3-dev libgtest-dev libgmock-dev libbenchmark-dev)
 quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-linux e2fsprogs rsync)
 site_packages=(git mkdocs mkdocs-material python3-markdown-it python3-pygments)
-strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
+strict_packages=(clang-22 clang-tidy-22 clang-format-19 libclang-rt-22-dev lld-22 llvm-22
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
   default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java libjackson2-databind-java
   curl wget libservlet-api-java prometheus krb5-kdc krb5-admin-server python3-pure-sasl python3-kerberos

@@ -1,6 +1,6 @@
 # The programs of docs/library.md and docs/course/snapshots.md, built against an installed Quorate:
 #   cmake -S examples/rsm -B build/rsm-examples -DCMAKE_PREFIX_PATH=PREFIX && cmake --build build/rsm-examples
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(quorate_rsm_examples LANGUAGES CXX)
 
 find_package(QuorateRsm 0.5 REQUIRED)

@@ -22,7 +22,7 @@ REPORT_LINES_MAX = 150
 
 def write_launcher(binary, home):
     """A script sets the options, because many tests give their commands an environment of their own."""
-    common = f"log_path={home}/reports/report:external_symbolizer_path=/usr/bin/llvm-symbolizer-19"
+    common = f"log_path={home}/reports/report:external_symbolizer_path=/usr/bin/llvm-symbolizer-22"
     (home / "leaks").write_text("leak:wcsdup\n")  # libedit never frees the names of the key functions that it is given.
     variables = {"ASAN_OPTIONS": f"{common}:quarantine_size_mb=64",
                  "LSAN_OPTIONS": f"suppressions={home}/leaks:print_suppressions=0",

@@ -13,7 +13,7 @@ from harness.cases import check, same
 from harness.library import EXAMPLES, run
 
 SERVER_PACKAGES = ("spdlog", "CLI11", "Snappy", "GTest", "benchmark", "Boost")
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(user LANGUAGES CXX)
 {fetch}
 add_library(shared SHARED counter.cpp)
@@ -82,7 +82,7 @@ def arm64_computes_as_x86_64(folder):
     """This needs no cross-compiler, because it configures the project for arm64 and builds nothing."""
     source, tree = folder / "arm64", folder / "arm64/tree"
     source.mkdir()
-    (source / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 3.25)\nproject(user LANGUAGES CXX)\n"
+    (source / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 4.4)\nproject(user LANGUAGES CXX)\n"
                                            f"add_subdirectory({servers.ROOT} quorate)\n")
     run("cmake", "-S", source, "-B", tree, "-GNinja", "-DCMAKE_SYSTEM_NAME=Linux", "-DCMAKE_SYSTEM_PROCESSOR=aarch64",
         "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON")

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "replicated_log/formats/server_line.hpp"
-#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "support/net/address.hpp"
 #include "zookeeper/tree/common/path.hpp"
@@ -51,7 +50,7 @@ zk::Result<ConnectString> parse_connect_string(std::string_view text) {
     if (host->host.empty() || host->port == 0) {
       return wrong("a host is empty, or a port is 0");
     }
-    if (Endpoint endpoint{.host = host->host, .port = host->port}; !has_element(parsed.endpoints, endpoint)) {
+    if (Endpoint endpoint{.host = host->host, .port = host->port}; !std::ranges::contains(parsed.endpoints, endpoint)) {
       parsed.endpoints.push_back(std::move(endpoint));
     }
   }
@@ -115,10 +114,11 @@ bool HostList::follow(std::vector<Endpoint> members, Prng& prng) {
   if (members.empty() || members == members_) {
     return true;
   }
-  std::erase_if(ring_,
-                [&](const Endpoint& known) { return has_element(members_, known) && !has_element(members, known); });
+  std::erase_if(ring_, [&](const Endpoint& known) {
+    return std::ranges::contains(members_, known) && !std::ranges::contains(members, known);
+  });
   for (const Endpoint& member : members) {
-    if (!has_element(ring_, member)) {
+    if (!std::ranges::contains(ring_, member)) {
       ring_.push_back(member);
     }
   }
@@ -131,7 +131,7 @@ bool HostList::follow(std::vector<Endpoint> members, Prng& prng) {
 
 void HostList::recall_given() {
   for (const Endpoint& endpoint : given_) {
-    if (!has_element(ring_, endpoint)) {
+    if (!std::ranges::contains(ring_, endpoint)) {
       ring_.push_back(endpoint);
       members_.push_back(endpoint);  // follow() drops only former members.
     }

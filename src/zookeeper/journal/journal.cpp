@@ -335,7 +335,6 @@ Result<void> Journal::write_block(const JournalHeader& header, ByteView body, st
   const std::span block(static_cast<char*>(std::align(page, bytes, start, space)), bytes);
   std::string encoded;
   wire::encode_journal_header(encoded, header);
-  // GCC 12 compiles std::ranges::copy from a string to a loop over single bytes.
   encoded.copy(block.data(), encoded.size());
   body.copy(block.data() + encoded.size(), body.size());
   std::ranges::fill(block.last(header.padding_bytes), '\0');

@@ -136,7 +136,7 @@ std::vector<NodeId> recorded_voters(const DataTree& data) {
   for (const std::string_view text : split(position ? data.znodes()[*position].data : empty_bytes, '\n')) {
     const Result<formats::ServerLine> line = formats::parse_server_line(text);
     if (text.starts_with("server.") && line && !line->observer && voters.size() < limits::servers_max &&
-        !has_element(voters, node_id(line->id))) {
+        !std::ranges::contains(voters, node_id(line->id))) {
       voters.push_back(node_id(line->id));
     }
   }
@@ -151,7 +151,8 @@ QuorumGroups recorded_groups(const DataTree& data) {
 }
 
 bool counts(const Copy& copy) {
-  return has_element(copy.voters, copy.server) && (copy.current_epoch > 0 || copy.last_zxid > 0) && !copy.has_loss;
+  return std::ranges::contains(copy.voters, copy.server) && (copy.current_epoch > 0 || copy.last_zxid > 0) &&
+         !copy.has_loss;
 }
 
 // Within one ensemble, a zxid has the same timestamp on every server, because the leader sets it. Two different

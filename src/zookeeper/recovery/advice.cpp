@@ -189,7 +189,7 @@ std::string Adviser::describe_start() const {
       "Nothing in the rows speaks against starting {}. If a server exits again, its log says why.", servers_);
   std::vector<NodeId> unseen;
   for (const ServerReport& report : reports_) {
-    if (report.state == ServerReport::State::not_seen && !has_element(call_.said.gone, report.server)) {
+    if (report.state == ServerReport::State::not_seen && !std::ranges::contains(call_.said.gone, report.server)) {
       unseen.push_back(report.server);
     }
   }
@@ -389,7 +389,7 @@ void Adviser::restart_with_new_data() {
 
 void Adviser::stop_servers() {
   std::vector<NodeId> first = step_.servers;
-  std::erase_if(first, [this](NodeId id) { return has_element(step_.observers, id); });
+  std::erase_if(first, [this](NodeId id) { return std::ranges::contains(step_.observers, id); });
   say(fmt::format("Stop {}.", servers_named(first)));
   if (!step_.observers.empty()) {
     say(fmt::format("Stop {} only after that.", servers_named(step_.observers)));

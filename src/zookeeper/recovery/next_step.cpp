@@ -7,7 +7,6 @@
 
 #include "replicated_log/host/common/copy_rules.hpp"
 #include "replicated_log/raft/common/quorum.hpp"
-#include "support/base/generic/collect.hpp"
 #include "zookeeper/recovery/observer_choice.hpp"
 #include "zookeeper/recovery/repeated_abort.hpp"
 
@@ -54,7 +53,7 @@ class Diagnosis {
   [[nodiscard]] std::optional<Step> step_for(Kind kind, const Test& test) const;
   [[nodiscard]] bool is_serving() const { return !sides_.empty() && sides_.front().is_serving; }
   [[nodiscard]] bool is_kept(const ServerReport& report) const {
-    return !sides_.empty() && has_element(sides_.front().servers, report.server);
+    return !sides_.empty() && std::ranges::contains(sides_.front().servers, report.server);
   }
   // Whether the server can run as the member that the newest log names.
   [[nodiscard]] bool is_member(const ServerReport& report) const;
@@ -81,16 +80,17 @@ Diagnosis::Diagnosis(const ServerReports& listed, const Statements& said)
     : listed_(listed), said_(said), reports_(listed) {
   // A server that answers is not gone, whatever the operator has said.
   std::erase_if(reports_, [&said](const ServerReport& report) {
-    return !report.is_running() && has_element(said.gone, report.server);
+    return !report.is_running() && std::ranges::contains(said.gone, report.server);
   });
   sides_ = find_sides(reports_);
-  std::ranges::rotate(
-      sides_, std::ranges::find_if(sides_, [&said](const Side& side) { return has_element(side.servers, said.kept); }));
+  std::ranges::rotate(sides_, std::ranges::find_if(sides_, [&said](const Side& side) {
+                        return std::ranges::contains(side.servers, said.kept);
+                      }));
   source_ = find_best_source(reports_, sides_.empty() ? nullptr : &sides_.front(), said.backup);
   if (sides_.size() == 1) {
     observer_choice_ = split_at_observers(reports_, sides_.front());
   }
-  if (!observer_choice_.empty() && has_element(observer_choice_.back().servers, said.kept)) {
+  if (!observer_choice_.empty() && std::ranges::contains(observer_choice_.back().servers, said.kept)) {
     source_ = find_best_source(reports_, &observer_choice_.back(), said.backup);
   }
   const ServerReport* newest = nullptr;
@@ -100,7 +100,8 @@ Diagnosis::Diagnosis(const ServerReports& listed, const Statements& said)
       voter_sets_ = report.voter_sets;
     }
     // The operator may prefer a restored backup to newer data. An observer's data is restored on a voter.
-    const bool keeps_observer = has_element(where([](const ServerReport& each) { return !each.is_voter; }), said.kept);
+    const bool keeps_observer =
+        std::ranges::contains(where([](const ServerReport& each) { return !each.is_voter; }), said.kept);
     if ((report.server == said.kept || keeps_observer) && report.is_restored() && is_kept(report)) {
       source_ = Source{.server = report.server, .end = report.end};
     }
@@ -264,7 +265,7 @@ bool Diagnosis::can_start_copies() const {
   const std::vector<NodeId> intact = where([this](const ServerReport& report) {
     return report.is_voter && is_member(report) && report.damage == Damage::none;
   });
-  const auto is_intact = [&intact](NodeId id) { return has_element(intact, id); };
+  const auto is_intact = [&intact](NodeId id) { return std::ranges::contains(intact, id); };
   const auto is_missing = [&](const ServerReport& report) { return report.is_voter && !is_intact(report.server); };
   const auto are_all_intact = [&](const formats::LoggedVoters& voters) {
     return std::ranges::all_of(voters.members, is_intact, &formats::LoggedVoter::id);
@@ -368,17 +369,17 @@ std::optional<Step> Diagnosis::check_mounts() const {
   }
   const bool is_settled = is_serving() && (sides_.size() == 1 || sides_.front().origin);
   return step_for(Kind::check_mounts, [&](const ServerReport& report) {
-    return !has_element(said_.mounts_checked, report.server) &&
+    return !std::ranges::contains(said_.mounts_checked, report.server) &&
            !(is_settled && is_kept(report) && (report.state == State::serving || is_member(report)));
   });
 }
 
 std::optional<Step> Diagnosis::choose() const {
-  const auto is_chosen = [this](const Side& side) { return has_element(side.servers, said_.kept); };
+  const auto is_chosen = [this](const Side& side) { return std::ranges::contains(side.servers, said_.kept); };
   if (!observer_choice_.empty() && std::ranges::none_of(observer_choice_, is_chosen)) {
     return Step{.kind = Kind::choose, .sides = observer_choice_};
   }
-  if (sides_.size() < 2 || has_element(sides_.front().servers, said_.kept)) {
+  if (sides_.size() < 2 || std::ranges::contains(sides_.front().servers, said_.kept)) {
     return std::nullopt;
   }
   return Step{.kind = Kind::choose, .sides = sides_};
@@ -427,7 +428,7 @@ std::optional<Step> Diagnosis::list_members() const {
       const auto is_seen = [&voter](const ServerReport& report) {
         return report.server == voter.id || (host::holds_directory_of(report, voter) && !report.is_file_copy);
       };
-      if (!has_element(said_.gone, voter.id) && std::ranges::none_of(listed_, is_seen)) {
+      if (!std::ranges::contains(said_.gone, voter.id) && std::ranges::none_of(listed_, is_seen)) {
         step.servers.push_back(voter.id);
       }
     }
@@ -470,7 +471,7 @@ Step Diagnosis::go_on(const std::optional<Source>& source) const {
   }
   // A restore carries over the restrictions that it finds on its own host, so it runs beside the longest journal.
   const auto reach = [&](NodeId id) { return std::max(report_at(reports_, id).journal.last_zxid, source->end.zxid); };
-  step.target = has_element(voters, source->server) ? source->server : std::ranges::max(voters, {}, reach);
+  step.target = std::ranges::contains(voters, source->server) ? source->server : std::ranges::max(voters, {}, reach);
   step.witnesses = find_witnesses(*source);
   step.fenced = find_gone_quorum();
   // Members that run together can do all of it by themselves.

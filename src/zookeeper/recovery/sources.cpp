@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "support/base/ensure.hpp"
-#include "support/base/generic/collect.hpp"
 
 namespace quorate::recovery {
 
@@ -110,7 +109,7 @@ Effort effort_of(const Source& source, const ServerReports& reports) {
 // Lists all data from which the side could go on, and each journal together with the data that it may continue.
 std::vector<Source> list_sources(const ServerReports& reports, const Side* side, const DataEnd& backup) {
   const auto is_of_side = [&](const ServerReport& report) {
-    return side != nullptr && has_element(side->servers, report.server);
+    return side != nullptr && std::ranges::contains(side->servers, report.server);
   };
   // Beside a second side of the same cluster, data may belong to either unless it is shown to continue this one.
   const bool has_rival = side != nullptr && std::ranges::any_of(reports, [&](const ServerReport& report) {

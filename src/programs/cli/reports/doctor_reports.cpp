@@ -14,7 +14,6 @@
 #include "programs/server/startup/start.hpp"
 #include "replicated_log/host/common/report_exchange.hpp"
 #include "replicated_log/storage/posix_disk.hpp"
-#include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "support/net/clock.hpp"
 #include "zookeeper/client/load/channel.hpp"
@@ -240,7 +239,7 @@ Result<recovery::Invocation> read_invocation(const ReportOptions& options, const
     return failure(ErrorCode::invalid, fmt::format("--keep: server {} is not listed", *options.kept));
   }
   for (const ServerReport& report : reports) {
-    if (report.state != ServerReport::State::not_seen && has_element(said.gone, report.server)) {
+    if (report.state != ServerReport::State::not_seen && std::ranges::contains(said.gone, report.server)) {
       return failure(ErrorCode::invalid,
                      fmt::format("--gone: server {} is not gone, because the doctor sees it", raw(report.server)));
     }

@@ -98,7 +98,7 @@ std::vector<TopList> chosen_lists(const ReportOptions& options, const Json& answ
   }
   std::vector<TopList> lists;
   std::ranges::copy_if(top_lists, std::back_inserter(lists),
-                       [&](const TopList& list) { return has_element(names, list.name); });
+                       [&](const TopList& list) { return std::ranges::contains(names, list.name); });
   return lists;
 }
 

@@ -59,7 +59,6 @@ std::vector<Call> CallQueue::remove_if(const std::function<bool(const Call&)>& i
     if (std::ranges::none_of(calls, is_removed)) {
       continue;
     }
-    // Clang does not compile the std::stable_partition of libstdc++ 12 without a warning.
     for (Call& call : std::exchange(calls, {})) {
       if (is_removed(call)) {
         bytes_ -= call.bytes.size();

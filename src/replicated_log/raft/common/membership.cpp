@@ -7,7 +7,6 @@
 #include "replicated_log/raft/common/configuration_limits.hpp"
 #include "replicated_log/raft/common/quorum.hpp"
 #include "support/base/ensure.hpp"
-#include "support/base/generic/collect.hpp"
 #include "support/base/limits.hpp"
 
 namespace quorate::raft {
@@ -26,7 +25,8 @@ std::vector<NodeId> voters_of(const std::vector<Member>& members) {
 // Counts the voters that are in only one of the two sets. Replacing one server by another therefore counts as two.
 std::size_t difference(const std::vector<NodeId>& a, const std::vector<NodeId>& b) {
   const auto missing = [](const std::vector<NodeId>& from, const std::vector<NodeId>& in) {
-    return static_cast<std::size_t>(std::ranges::count_if(from, [&in](NodeId id) { return !has_element(in, id); }));
+    return static_cast<std::size_t>(
+        std::ranges::count_if(from, [&in](NodeId id) { return !std::ranges::contains(in, id); }));
   };
   return missing(a, b) + missing(b, a);
 }
@@ -91,7 +91,7 @@ const Member* find_member(const Configuration& configuration, NodeId id) {
 
 bool is_voter(const Configuration& configuration, NodeId id) {
   const Member* member = find_member(configuration, id);
-  return (member != nullptr && member->role == MemberRole::voter) || has_element(configuration.outgoing, id);
+  return (member != nullptr && member->role == MemberRole::voter) || std::ranges::contains(configuration.outgoing, id);
 }
 
 QuorumSystem incoming_quorums(const Configuration& configuration) {
@@ -155,13 +155,13 @@ Configuration first_step(const Configuration& current, std::vector<Member> targe
   step.outgoing_groups = current.groups;
   step.leaves_automatically = true;
   for (Member& member : target) {
-    if (member.role == MemberRole::learner && has_element(before, member.id)) {
+    if (member.role == MemberRole::learner && std::ranges::contains(before, member.id)) {
       member.role = MemberRole::voter_to_learner;
     }
   }
   for (const Member& member : current.members) {
     const bool stays = std::ranges::find(target, member.id, &Member::id) != target.end();
-    if (!stays && has_element(before, member.id)) {
+    if (!stays && std::ranges::contains(before, member.id)) {
       target.push_back(member);
       target.back().role = MemberRole::leaving;
     }

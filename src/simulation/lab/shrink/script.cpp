@@ -129,7 +129,7 @@ Script spelled_out(const Setup& setup, std::vector<IssuedCommand> commands, Time
     return command.time > end || is_replaced(command.words[0]) ||
            !(command.source.empty() || is_replaced(command.source));
   });
-  // Commands with equal times keep their order. Clang warns about the std::stable_sort of libstdc++ 12.
+  // Commands with equal times keep their order.
   std::multimap<Time, Words> by_time;
   for (IssuedCommand& command : commands) {
     const Time time = command.time - (command.source.empty() ? 0 : std::min(lead, command.time));

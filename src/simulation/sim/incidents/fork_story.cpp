@@ -57,7 +57,7 @@ bool ForkStory::fork() {
   std::ranges::for_each(site_.machines, &Machine::lose_power);
   site_.run(1000);
   for (Machine& machine : site_.machines) {
-    if (!has_element(survivors, machine.id())) {
+    if (!std::ranges::contains(survivors, machine.id())) {
       machine.disk = images[raw(machine.id()) - 1];
       machine.disk.restart();
       if (are_copies) {
@@ -71,7 +71,7 @@ bool ForkStory::fork() {
   }
   const bool do_all_stop = site_.prng.chance(1, 3);
   for (Machine& machine : site_.machines) {
-    if (has_element(survivors, machine.id()) && site_.prng.chance(1, 2)) {
+    if (std::ranges::contains(survivors, machine.id()) && site_.prng.chance(1, 2)) {
       machine.start();
     } else if (do_all_stop) {
       machine.stop();
@@ -203,7 +203,7 @@ std::vector<NodeId> ForkStory::draw_minority() {
   const std::size_t first = site_.prng.below(count);
   for (std::size_t step = 0; step < count; ++step) {
     const NodeId id{(first + step) % count + 1};
-    const auto stays = [&](NodeId each) { return each != id && !has_element(absent, each); };
+    const auto stays = [&](NodeId each) { return each != id && !std::ranges::contains(absent, each); };
     if ((absent.empty() || site_.prng.chance(1, 3)) && site_.quorums.is_quorum(stays)) {
       absent.push_back(id);
     }

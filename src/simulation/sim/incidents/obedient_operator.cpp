@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 
 #include "replicated_log/storage/whole_file.hpp"
-#include "support/base/generic/collect.hpp"
 #include "zookeeper/recovery/accept_loss.hpp"
 #include "zookeeper/recovery/advice.hpp"
 #include "zookeeper/recovery/report_text.hpp"
@@ -95,7 +94,7 @@ host::ServerReports ObedientOperator::gather_reports() {
   host::ServerReports reports = host->reports();
   for (Machine& machine : site_.machines) {
     host::ServerReport& report = reports[raw(machine.id()) - 1];
-    if (&machine != &*host && !has_element(visited_, machine.id())) {
+    if (&machine != &*host && !std::ranges::contains(visited_, machine.id())) {
       continue;
     }
     if (report.state == host::ServerReport::State::not_seen) {
@@ -119,7 +118,7 @@ void ObedientOperator::name_backup() {
 bool ObedientOperator::fetch_rules(const recovery::Advice& advice) {
   const std::size_t visits = visited_.size();
   for (const recovery::Instruction& each : advice.instructions) {
-    if (each.text.contains("first run this") && !has_element(visited_, each.server)) {
+    if (each.text.contains("first run this") && !std::ranges::contains(visited_, each.server)) {
       visited_.push_back(each.server);
     }
   }

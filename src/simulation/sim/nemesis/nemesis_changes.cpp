@@ -6,7 +6,6 @@
 #include "simulation/sim/checkers/majority.hpp"
 #include "simulation/sim/nemesis/nemesis.hpp"
 #include "simulation/sim/plan/quorum_scenarios.hpp"
-#include "support/base/generic/collect.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -25,11 +24,11 @@ std::vector<NodeId> new_side(const raft::Configuration& newest, NodeId leader) {
   }
   const std::size_t majority = side.size() / 2 + 1;
   std::ranges::sort(side, {}, [&](NodeId id) {
-    const int rank = id == leader ? 0 : has_element(newest.outgoing, id) ? 2 : 1;
+    const int rank = id == leader ? 0 : std::ranges::contains(newest.outgoing, id) ? 2 : 1;
     return std::pair(rank, id);
   });
   side.resize(majority);
-  if (!has_element(side, leader)) {
+  if (!std::ranges::contains(side, leader)) {
     side.push_back(leader);
   }
   return side;
@@ -133,7 +132,9 @@ void Nemesis::spring(const Fault& fault, Server& leading) {
       down(leading, false, fault.for_us);
       break;
     default:  // Cut a majority of the new voters, with the leader, off from the rest.
-      (void)cut_for(fault, [side](NodeId from, NodeId to) { return has_element(side, from) != has_element(side, to); });
+      (void)cut_for(fault, [side](NodeId from, NodeId to) {
+        return std::ranges::contains(side, from) != std::ranges::contains(side, to);
+      });
       break;
   }
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// Small operations on ranges, in place of std::ranges::contains, to and fold_left, which g++ 12 lacks. `project` may be
-// a pointer to a member. It is called once for each element, in order.
+// Short forms of frequent operations on ranges. `project` may be a pointer to a member. It is called once for each
+// element, in order.
 
 #include <algorithm>
 #include <functional>
@@ -15,10 +15,6 @@
 #include "support/base/text.hpp"
 
 namespace quorate {
-
-[[nodiscard]] bool has_element(const auto& range, const auto& element) {
-  return std::ranges::find(range, element) != std::ranges::end(range);
-}
 
 [[nodiscard]] auto vector_of(std::ranges::sized_range auto&& range, auto project) {
   std::vector<std::remove_cvref_t<decltype(std::invoke(project, *std::ranges::begin(range)))>> all;

@@ -234,13 +234,8 @@ Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCou
   check_open_tree(open, findings);
   check_expiries(survey, findings);
   check_holds(survey, findings);
-  // Clang does not compile the std::stable_sort of libstdc++ 12 without a warning.
-  std::vector<Diagnosis> sorted;
-  for (Diagnosis& finding : findings) {
-    const auto place = std::ranges::upper_bound(sorted, finding.severity, {}, &Diagnosis::severity);
-    sorted.insert(place, std::move(finding));
-  }
-  return sorted;
+  std::ranges::stable_sort(findings, {}, &Diagnosis::severity);
+  return findings;
 }
 
 JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerReports& reports, bool lacks_creation_times) {
