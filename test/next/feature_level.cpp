@@ -5,7 +5,7 @@
 namespace quorate::formats {
 
 std::uint32_t known_feature_level() {
-  return base_feature_level + 1;
+  return release_feature_level + 1;
 }
 
 }  // namespace quorate::formats

@@ -47,10 +47,16 @@ inline constexpr std::uint32_t access_level = 12;
 // Log entries may hold guardedSetACL (U-206).
 inline constexpr std::uint32_t guarded_acl_level = 13;
 
+// A sequential create at the end of a znode's 31-bit counter widens that one counter (S-253).
+inline constexpr std::uint32_t self_widening_level = 14;
+
 // ---- The level of a running cluster.
 
 // Every release that can connect to this one reads this level. No server proposes a lower one.
 inline constexpr std::uint32_t base_feature_level = 13;
+
+// The highest level of this release. Code that runs in a server asks known_feature_level() instead.
+inline constexpr std::uint32_t release_feature_level = 14;
 
 // The setting maxFeatureLevel pins a cluster: no member lets the level rise above its own pin. 0 is no pin.
 constexpr std::uint32_t within_pin(std::uint32_t level, std::uint32_t pin) {

@@ -34,7 +34,7 @@ struct VersionRange {
 
   friend bool operator==(const VersionRange&, const VersionRange&) = default;
 };
-inline constexpr VersionRange known_versions{.lowest = 11, .highest = 11};
+inline constexpr VersionRange known_versions{.lowest = 11, .highest = 12};
 // Returns the highest version in both ranges, or nothing if they do not overlap.
 [[nodiscard]] std::optional<std::uint16_t> common_version(VersionRange a, VersionRange b);
 

@@ -279,6 +279,7 @@ bool PeerAcceptor::read_hello(Link& link) {
   link.announced_address = hello.origin.address;
   link.birth = hello.origin.birth;
   link.pinned_level = hello.pinned_level;
+  link.version = formats::common_version(formats::known_versions, hello.versions).value_or(0);
   table_.open(link, (*greeting)->bytes, hello.sender, formats::within_pin(hello.feature_level, hello.pinned_level));
   table_.want_flush(link);
   return true;

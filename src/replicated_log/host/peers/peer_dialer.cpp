@@ -280,6 +280,7 @@ bool PeerDialer::read_answer(Link& link) {
     link.pinned_level = answer.pinned_level;
     neighbour.reached = link.address;
     neighbour.redial[link.lane].put_off = {};
+    link.version = formats::common_version(formats::known_versions, answer.versions).value_or(0);
     table_.open(link, (*greeting)->bytes, answer.sender,
                 formats::within_pin(answer.feature_level, answer.pinned_level));
     return true;

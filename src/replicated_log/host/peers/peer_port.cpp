@@ -471,6 +471,11 @@ std::uint64_t PeerPort::announced_address(NodeId peer) const {
   return is_joiner ? joiner->announced_address : neighbour->announced_address;
 }
 
+std::uint16_t PeerPort::version_of(NodeId peer) const {
+  const Link* const link = table_.member_control_link(peer);
+  return link != nullptr ? link->version : std::uint16_t{0};
+}
+
 std::uint32_t PeerPort::feature_level_of(NodeId peer) const {
   const Link* const link = table_.member_control_link(peer);
   return link != nullptr ? link->feature_level : 0;

@@ -109,6 +109,8 @@ class PeerPort {
   // Returns the hash of the address that the member last announced for itself, or 0 if there is none. If the member is
   // disconnected and another server asks to join with the same id, returns the hash of that server's address.
   [[nodiscard]] std::uint64_t announced_address(NodeId peer) const;
+  // The protocol version that is spoken with the member, or 0 if it is not connected.
+  [[nodiscard]] std::uint16_t version_of(NodeId peer) const;
   // The highest feature level that the member can read and its pin allows, or 0 if it is not connected.
   [[nodiscard]] std::uint32_t feature_level_of(NodeId peer) const;
   // The formats::Origin::birth of the member's directory, or nothing if it is not connected.

@@ -87,6 +87,7 @@ class PeerTable {
     std::uint64_t start = 0;
     std::uint64_t announced_address = 0;
     std::uint64_t birth = 0;
+    std::uint16_t version = 0;  // The highest protocol version that both sides speak.
     std::uint32_t feature_level = 0;
     std::uint32_t pinned_level = 0;
     formats::ListedServers listed = {};
