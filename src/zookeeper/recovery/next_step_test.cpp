@@ -325,14 +325,18 @@ TEST_F(Reports, renumbered_servers_start_anew_from_the_longest_log_of_a_quorum) 
 
 TEST_F(Reports, a_report_survives_its_encoding_and_no_part_of_it_decodes) {
   const std::string bytes = formats::encode_report(reports[0]);
-  EXPECT_EQ(bytes_to_hex(bytes),
+  constexpr std::size_t earlier_bytes = 123;  // A report of 0.7.0 ends here.
+  EXPECT_EQ(bytes_to_hex(bytes.substr(0, earlier_bytes)),
             "010165000000000000000000052f64617461052f6461746100033c0004010b00000000000000000700000000000000023232000000"
             "0103010b000000000000006500000000000000020c000000000000006600000000000000030d000000000000006700000000000000"
             "0000000000000000000000000000000000");
   EXPECT_EQ(formats::decode_report(Blob::copy(bytes + "a later field")).value(), reports[0]);
   for (std::size_t length = 0; length < bytes.size(); ++length) {
-    EXPECT_FALSE(formats::decode_report(Blob::copy(bytes.substr(0, length)))) << length;
+    EXPECT_EQ(formats::decode_report(Blob::copy(bytes.substr(0, length))).has_value(), length == earlier_bytes)
+        << length;
   }
+  reports[0].heard =
+      formats::HeardCommit{.from = NodeId{4}, .end = {.cluster = 7, .term = Term{2}, .index = Index{60}}};
   reports[0].applied = Index{39};
   reports[0].abort = {.entry = Index{40}, .work = formats::Abort::Work::changing_members, .count = 3};
   reports[0].end.ancestry = {{{Term{2}, Index{1}, Index{50}, 3, 5, 1000, Index{2}, 1500, 2000}}, Index{49}, Term{3}};

@@ -119,6 +119,14 @@ void pass_histories(auto& io, Is<ServerReport> auto& report) {
   });
 }
 
+// A report of 0.7.0 ends before these fields.
+void pass_later_fields(auto& io, Is<ServerReport> auto& report) {
+  io.maybe(report.heard, [](auto& to, auto& heard) {
+    to.server(heard.from);
+    pass_end(to, heard.end);
+  });
+}
+
 // A journal has only committed entries. A log that is longer but older ends with entries that a later leader replaced.
 bool journal_has_more(const DataEnd& journal, const DataEnd& log) {
   return journal.index > log.index || (log.time_ms != 0 && journal.time_ms > log.time_ms);
@@ -198,6 +206,7 @@ std::string encode_report(const ServerReport& report) {
   pass_groups(writer, report);
   pass_abort(writer, report);
   pass_histories(writer, report);
+  pass_later_fields(writer, report);
   return bytes;
 }
 
@@ -209,6 +218,9 @@ Result<ServerReport> decode_report(const Blob& bytes) {
   pass_groups(reader, report);
   pass_abort(reader, report);
   pass_histories(reader, report);
+  if (!reader.finished()) {
+    pass_later_fields(reader, report);
+  }
   (void)reader.rest();
   return reader.finished() ? Result<ServerReport>(std::move(report))
                            : failure(ErrorCode::corrupt, "a server's row is malformed");

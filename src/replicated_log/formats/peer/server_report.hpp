@@ -116,6 +116,14 @@ struct RuleLog {
   friend bool operator==(const RuleLog&, const RuleLog&) = default;
 };
 
+// A committed entry that a server has heard of since its start, and that its own log lacks.
+struct HeardCommit {
+  NodeId from{};  // The server that has reported it. It need not be listed, or answer any longer.
+  DataEnd end{};  // Only the cluster, the term and the index are known.
+
+  friend bool operator==(const HeardCommit&, const HeardCommit&) = default;
+};
+
 struct ServerReport {
   // A server is `loading` while it reads its data or receives a snapshot.
   enum class State : std::uint8_t { not_seen, stopped, loading, waiting, serving };
@@ -155,6 +163,8 @@ struct ServerReport {
   std::string obstacle{};         // A cause outside the data that keeps the server from working, such as a full disk.
   Index applied{};                // The last entry that it is known to have applied.
   Abort abort{};
+  // It is set only while the server has no leader. The server votes for no log that ends before that entry.
+  std::optional<HeardCommit> heard{};
 
   // ---- The directory.
   Directory directory = Directory::unknown;

@@ -43,6 +43,12 @@ ServerReport updated_report(ServerReport report, const node::Node& node, Storage
       static_cast<std::uint64_t>(raw(core.log().size() > 0 ? core.log().at(last.index).time : core.newest_time()));
   report.end.ancestry = present_ancestry(node, report.end.ancestry);
   report.voter_sets = voter_sets_of(core.configuration(), core.configuration_at(core.commit_index()).configuration);
+  report.heard.reset();
+  if (const node::RollCall::Commit& heard = node.gate().roll_call().highest; !is_led && heard.position > last) {
+    report.heard = formats::HeardCommit{
+        .from = heard.from,
+        .end = {.cluster = report.end.cluster, .term = heard.position.term, .index = heard.position.index}};
+  }
 
   report.damage = core.repair().is_active() ? ServerReport::Damage::log : ServerReport::Damage::none;
   report.acceptance = ServerReport::Acceptance::none;

@@ -77,8 +77,11 @@ RollCall::Verdict RollCall::judge(const Answers& answers, const raft::Configurat
     voters.insert(set.voters.begin(), set.voters.end());
   }
   const bool has_quorum = has_any_quorum(answers);
-  Verdict verdict{.floor = bound_of_observers(answers, logged, voters, passed_us),
-                  .awaited = is_copy ? find_awaited(answers, voters) : std::vector<NodeId>()};
+  note_commits(answers);
+  Verdict verdict{
+      .floor = waits_for_observers(answers, logged, voters, passed_us) ? raft::unbounded : highest_.position,
+      .highest = highest_,
+      .awaited = is_copy ? find_awaited(answers, voters) : std::vector<NodeId>()};
   for (const NodeId id : voters) {
     verdict.floor = std::max(verdict.floor, bound_of(id, answers, has_quorum, passed_us));
     if (const formats::Standing* const answer = answer_in(answers, id); is_copy && answer != nullptr) {
@@ -86,7 +89,24 @@ RollCall::Verdict RollCall::judge(const Answers& answers, const raft::Configurat
     }
   }
   verdict.holder = has_quorum ? find_holder(answers, verdict.floor) : NodeId{};
+  const auto has_highest = [this](const auto& each) {
+    return each.second != nullptr && each.second->last >= highest_.position;
+  };
+  if (has_quorum && std::ranges::none_of(answers, has_highest)) {
+    verdict.holder = highest_.from;
+    verdict.is_holder_silent = true;
+  }
   return verdict;
+}
+
+// An observer's last position does not count, because it may end in entries that no voter has kept. An answer counts
+// even if this server's log does not list its sender, which may have joined in the entries that were lost.
+void RollCall::note_commits(const Answers& answers) {
+  for (const auto& [id, answer] : answers) {
+    if (answer != nullptr && answer->commit > highest_.position) {
+      highest_ = {.position = answer->commit, .from = id};
+    }
+  }
 }
 
 bool RollCall::waits_for(NodeId id, const Answers& answers, std::int64_t passed_us) {
@@ -108,25 +128,19 @@ raft::LogId RollCall::bound_of(NodeId id, const Answers& answers, bool has_quoru
   }
   Timers& timers = timers_[id];
   timers.preferred_us += has_quorum ? passed_us : 0;
-  return answer->may_lead && timers.preferred_us < preferred_timeouts * election_us_ ? answer->last : answer->commit;
+  return answer->may_lead && timers.preferred_us < preferred_timeouts * election_us_ ? answer->last : raft::LogId{};
 }
 
-// An observer's last position does not count, because it may end in entries that no voter has kept. An answer counts
-// even if this server's log does not list its sender, which may have joined in the entries that were lost.
-raft::LogId RollCall::bound_of_observers(const Answers& answers, const raft::Configuration& logged,
-                                         const std::set<NodeId>& voters, std::int64_t passed_us) {
-  raft::LogId bound;
-  for (const auto& [id, answer] : answers) {
-    if (answer != nullptr && !voters.contains(id)) {
-      bound = std::max(bound, answer->commit);
-    }
-  }
+bool RollCall::waits_for_observers(const Answers& answers, const raft::Configuration& logged,
+                                   const std::set<NodeId>& voters, std::int64_t passed_us) {
+  bool waits = false;
+  // The loop does not end early, because each observer's timer has to run.
   for (const raft::Member& member : logged.members) {
     if (!voters.contains(member.id) && !raft::is_awaited(member) && waits_for(member.id, answers, passed_us)) {
-      bound = raft::unbounded;
+      waits = true;
     }
   }
-  return bound;
+  return waits;
 }
 
 }  // namespace quorate::node
