@@ -36,7 +36,8 @@ It exits with 0 only if it could open a session and sync with the leader, which 
 `/zookeeper/config` with the four-letter words `srvr` and `clid`, so it also works against ZooKeeper.
 
 `lag` is the number of transactions behind the leader, and `clients` the number of connections besides the command's
-own. The term of a Quorate server is known only if `mntr` is in `4lw.commands.whitelist`. For ZooKeeper, that column
+own. If `mntr` is in `4lw.commands.whitelist`, `lag` includes the transactions that a Quorate server has not flushed,
+and its term is known. For ZooKeeper, the column `term`
 shows the epoch. A server that you name and that matches no member, such as a standalone server, has the id `?`. These
 are the roles:
 

@@ -136,6 +136,9 @@ ServerReport parse_report(std::string_view srvr, std::string_view mntr) {
   }
   if (report.is_quorate) {
     report.term = parse_number<std::int64_t>(value_after(mntr, "zk_term\t"));
+    const auto applied = parse_number<std::int64_t>(value_after(mntr, "zk_log_applied_index\t"));
+    const auto durable = parse_number<std::int64_t>(value_after(mntr, "zk_log_durable_index\t"));
+    report.unflushed = applied && durable && *durable >= 0 && *applied > *durable ? *applied - *durable : 0;
     parse_degradation_line(value_after(srvr, "Degradation: "), report);
   } else if (report.zxid) {
     report.term = *report.zxid >> 32;
@@ -194,7 +197,7 @@ std::optional<std::int64_t> lag_of(const ClusterStatus& cluster, const MemberSta
   if (!leader->report.is_quorate && leader->report.term != member.report.term) {
     return std::nullopt;  // ZooKeeper restarts its zxid counter in each epoch, so a difference is meaningless.
   }
-  return std::max<std::int64_t>(*leader->report.zxid - *member.report.zxid, 0);
+  return std::max<std::int64_t>(*leader->report.zxid - *member.report.zxid, 0) + member.report.unflushed;
 }
 
 std::string status_table(const ClusterStatus& cluster) {

@@ -27,6 +27,7 @@ struct ServerReport {
   bool is_too_old = false;             // It runs a release that cannot be in one cluster with this one.
   std::optional<std::int64_t> term{};  // On ZooKeeper, the epoch.
   std::optional<std::int64_t> zxid{};
+  std::int64_t unflushed = 0;  // How many transactions up to `zxid` are known to be only in the server's memory.
   std::optional<std::int64_t> clients{};
   std::string degradation{};  // "normal", "no-new-sessions", "read-only" or "drained". Empty for ZooKeeper.
   std::string degradation_reason{};
@@ -70,7 +71,7 @@ struct ClusterStatus {
 // The members in the text of /zookeeper/config, with the client addresses that it gives.
 [[nodiscard]] ClusterStatus parse_membership(std::string_view config);
 
-// How many transactions a member is behind the leader, if that can be told.
+// How many transactions a member's disk is behind the leader's state, if that can be told.
 [[nodiscard]] std::optional<std::int64_t> lag_of(const ClusterStatus& cluster, const MemberStatus& member);
 
 // The output of `quorate status`. Notes below the table explain degraded servers and unknown values.

@@ -31,6 +31,14 @@ TEST(member_status, the_table_says_what_is_unknown) {
   EXPECT_THAT(table, ::testing::HasSubstr("no client port"));
 }
 
+TEST(member_status, what_a_member_has_only_in_memory_counts_as_lag) {
+  ClusterStatus cluster = three_members();
+  cluster.members[0].report = report_of("3.9.0-quorate-1", "0x20", "leader");
+  cluster.members[1].report =
+      report_of("3.9.0-quorate-1", "0x20", "follower", "zk_log_durable_index\t12\nzk_log_applied_index\t32\n");
+  EXPECT_EQ(lag_of(cluster, cluster.members[1]), 20);
+}
+
 TEST(member_status, zookeeper_has_its_epoch_in_the_zxid) {
   ClusterStatus cluster = three_members();
   cluster.members[0].report = report_of("3.8.0", "0x200000005", "leader");

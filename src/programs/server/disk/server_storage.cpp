@@ -18,6 +18,7 @@ ServerStorage::ServerStorage(const Config& config, std::unique_ptr<storage::Data
                        .may_flush_inline = config.cluster.is_alone(),
                        .force_sync = config.force_sync,
                        .snapshots_kept = config.snapshots_kept,
+                       .log_margin_bytes = 256U << 20,
                        .has_peers = !config.cluster.is_alone(),
                        .accept_command = directory_command(config, "repair") + " --accept-loss",
                        .logger = {log_at}},

@@ -38,6 +38,8 @@ struct StorageOptions {
   // took, and at least `scrub_pause_ms`.
   std::uint64_t scrub_bytes_a_second = 4U << 20;
   std::int64_t scrub_pause_ms = 5'000;
+  // A member applies ahead of its disk only while the log's volume has this much free space. 0 turns SpaceWatch off.
+  std::uint64_t log_margin_bytes = 0;
   bool has_peers = true;
   std::string accept_command = {};  // The command with which the operator accepts a data loss.
   Logger logger = {};

@@ -21,7 +21,8 @@ StorageService::StorageService(StorageOptions options, std::unique_ptr<storage::
       loss_watch_(options_, *directory_, node.core(), environment, repairs_),
       repair_watch_(options_, *directory_, node.core(), loss_watch_, repairs_),
       file_scrubber_(options_, {*directory_, *wal_, log_, snapshotter_, node}, environment, repairs_),
-      state_scrubber_(options_, node, environment, repairs_) {
+      state_scrubber_(options_, node, environment, repairs_),
+      space_watch_(options_, *directory_, environment) {
   node.levels().restore(findings.member_levels);
   if (options_.has_peers) {
     catch_up_ = std::make_unique<CatchUpWorker>(options_, StorageParts{*directory_, *wal_, log_, snapshotter_, node},
@@ -84,7 +85,8 @@ void StorageService::end_turn(bool is_idle) {
   node_.mutable_core().set_overwrites_fail(wal_->overwrites_fail());
   // On a full disk, a flush may have to wait for the space that a snapshot frees. That snapshot must not wait for the
   // flush in turn, as it would if the state were ahead of the log.
-  node_.mutable_core().allow_applying_ahead(!wal_->low_on_space() && environment_.can_hold_back_changes());
+  node_.mutable_core().allow_applying_ahead(!wal_->low_on_space() && space_watch_.allows_applying_ahead() &&
+                                            environment_.can_hold_back_changes());
   levels_.step();
   if (!node_.core().is_in_doubt()) {
     wal_->end_doubt();
@@ -104,6 +106,13 @@ void StorageService::tick(MonoTime now) {
   loss_watch_.tick(now);
   repair_watch_.tick(now);
   file_scrubber_.tick(now);
+  // If even an overwrite fails, as on a full copy-on-write file system, the member could not start again.
+  space_watch_.tick({.lacks_segment = wal_->waits_for_space() && !wal_->overwrites_fail(),
+                     .lacks_committed = node_.core().commit_index() > node_.core().durable_index(),
+                     .is_ahead = node_.applied() > node_.core().durable_index(),
+                     .is_saving = snapshotter_.is_running(),
+                     .staged_bytes = wal_->staged_bytes(),
+                     .snapshot_bytes = snapshotter_.disk_bytes()});
   if (catch_up_) {
     catch_up_->tick(now);
     release_segments();

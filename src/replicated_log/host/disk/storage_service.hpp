@@ -19,6 +19,7 @@
 #include "replicated_log/host/disk/mark_writer.hpp"
 #include "replicated_log/host/disk/repair_watch.hpp"
 #include "replicated_log/host/disk/snapshotter.hpp"
+#include "replicated_log/host/disk/space_watch.hpp"
 #include "replicated_log/host/disk/state_scrubber.hpp"
 #include "replicated_log/host/disk/storage_options.hpp"
 #include "replicated_log/node/node.hpp"
@@ -65,7 +66,7 @@ class StorageService : private Immovable {
   [[nodiscard]] Snapshotter& snapshotter() { return snapshotter_; }
   [[nodiscard]] Index newest_snapshot() const { return snapshotter_.newest(); }
   [[nodiscard]] bool must_reload() const {
-    return file_scrubber_.must_reload() || (catch_up_ && catch_up_->must_reload());
+    return file_scrubber_.must_reload() || space_watch_.must_restart() || (catch_up_ && catch_up_->must_reload());
   }
   [[nodiscard]] LossWatch& loss() { return loss_watch_; }
   [[nodiscard]] const LossWatch& loss() const { return loss_watch_; }
@@ -93,6 +94,7 @@ class StorageService : private Immovable {
   RepairWatch repair_watch_;
   FileScrubber file_scrubber_;
   StateScrubber state_scrubber_;
+  SpaceWatch space_watch_;
   Index obsolete_before_{};  // No retained snapshot needs the entries before this one.
   Index last_when_idle_{};   // The log's last entry in the latest idle loop iteration.
 };

@@ -1,5 +1,6 @@
 #include "replicated_log/host/member/member_report.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "replicated_log/host/common/history_comparison.hpp"
@@ -9,7 +10,7 @@ namespace quorate::host {
 namespace {
 
 // `earlier` may know the times of entries that are no longer in memory.
-formats::Ancestry present_ancestry(const node::Node& node, const formats::Ancestry& earlier) {
+formats::Ancestry present_ancestry(const node::Node& node, Index end, const formats::Ancestry& earlier) {
   const raft::Core& core = node.core();
   const Index commit = core.commit_index();
   formats::Lineage lineage = node.gate().lineage_at({.term = *core.log().term_at(commit), .index = commit});
@@ -17,7 +18,27 @@ formats::Ancestry present_ancestry(const node::Node& node, const formats::Ancest
     node::follow_log(lineage, core.log());
   }
   add_times(lineage, earlier.lineage);
-  return make_ancestry(std::move(lineage), commit, core.term());
+  return make_ancestry(node::lineage_through(std::move(lineage), end), std::min(commit, end), core.term());
+}
+
+// Returns the end of the log on disk. Whoever goes on from this server's data stops the server first, and so gets none
+// of the entries that are only in memory.
+DataEnd flushed_end(const node::Node& node, const DataEnd& earlier) {
+  const raft::Log& log = node.core().log();
+  const Index index = log.durable();
+  DataEnd end{.cluster = earlier.cluster,
+              .term = *log.term_at(index),
+              .index = index,
+              .zxid = static_cast<std::uint64_t>(raw(node.snapshot_header().zxid_base)) + raw(index),
+              .ancestry = present_ancestry(node, index, earlier.ancestry)};
+  if (index >= log.first()) {
+    end.time_ms = static_cast<std::uint64_t>(raw(log.at(index).time));
+  } else if (log.size() == 0) {
+    end.time_ms = static_cast<std::uint64_t>(raw(node.core().newest_time()));
+  } else if (earlier.index == index && earlier.term == end.term) {
+    end.time_ms = earlier.time_ms;
+  }
+  return end;
 }
 
 }  // namespace
@@ -35,13 +56,8 @@ ServerReport updated_report(ServerReport report, const node::Node& node, Storage
   report.is_file_copy = report.is_file_copy && report.state != serving && core.doubts_copy();
 
   report.applied = node.applied();
+  report.end = flushed_end(node, report.end);
   const raft::LogId last = core.log().last();
-  report.end.term = last.term;
-  report.end.index = last.index;
-  report.end.zxid = static_cast<std::uint64_t>(raw(node.snapshot_header().zxid_base)) + raw(last.index);
-  report.end.time_ms =
-      static_cast<std::uint64_t>(raw(core.log().size() > 0 ? core.log().at(last.index).time : core.newest_time()));
-  report.end.ancestry = present_ancestry(node, report.end.ancestry);
   report.voter_sets = voter_sets_of(core.configuration(), core.configuration_at(core.commit_index()).configuration);
   report.heard.reset();
   if (const node::RollCall::Commit& heard = node.gate().roll_call().highest; !is_led && heard.position > last) {

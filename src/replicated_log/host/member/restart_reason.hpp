@@ -12,7 +12,7 @@ enum class RestartReason : std::uint8_t {
   heal,         // The member's state has diverged, and the next start reloads or resyncs it.
   new_lines,    // The server list changed while the member was waiting for the listed servers.
   leave,        // A data loss was accepted, and the next start joins the successor cluster.
-  reload,       // The leader's snapshot is on disk, but does not fit in memory beside the old state.
+  reload,       // The state has to be read from the disk again, as when memory cannot hold two states.
 };
 
 }  // namespace quorate::host
