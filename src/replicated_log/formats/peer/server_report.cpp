@@ -125,6 +125,13 @@ void pass_later_fields(auto& io, Is<ServerReport> auto& report) {
     to.server(heard.from);
     pass_end(to, heard.end);
   });
+  pass_text(io, report.wait_reason);
+  io.list(report.troubles, 1, [](auto& to, auto& trouble) {
+    to.server(trouble.server);
+    pass_choice(to, trouble.kind, PeerTrouble::Kind::twin);
+    pass_text(to, trouble.text);
+  });
+  io.flag(report.is_removed);
 }
 
 // A journal has only committed entries. A log that is longer but older ends with entries that a later leader replaced.

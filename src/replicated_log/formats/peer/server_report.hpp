@@ -124,6 +124,23 @@ struct HeardCommit {
   friend bool operator==(const HeardCommit&, const HeardCommit&) = default;
 };
 
+// What a server's log says about its connection to another server.
+struct PeerTrouble {
+  enum class Kind : std::uint8_t {
+    unreachable,
+    refusing,      // That server answers, but one of the two refuses the other.
+    incompatible,  // Its release cannot run beside this one.
+    stray,         // A machine at another address uses its id.
+    twin,          // The same, while the member with that id is connected.
+  };
+
+  NodeId server{};
+  Kind kind = Kind::unreachable;
+  std::string text{};
+
+  friend bool operator==(const PeerTrouble&, const PeerTrouble&) = default;
+};
+
 struct ServerReport {
   // A server is `loading` while it reads its data or receives a snapshot.
   enum class State : std::uint8_t { not_seen, stopped, loading, waiting, serving };
@@ -165,6 +182,10 @@ struct ServerReport {
   Abort abort{};
   // It is set only while the server has no leader. The server votes for no log that ends before that entry.
   std::optional<HeardCommit> heard{};
+
+  std::string wait_reason{};  // What its log last said about why it waits.
+  std::vector<PeerTrouble> troubles{};
+  bool is_removed = false;  // Its log or a member says that the cluster has removed this directory.
 
   // ---- The directory.
   Directory directory = Directory::unknown;

@@ -47,7 +47,36 @@ bool has_quorum_of_directories(const formats::LoggedVoters& voters, const Server
   });
 }
 
+// Whether the directory is another server's, and is not known to be on the machine where that server has run.
+bool is_misplaced(const ServerReport& report) {
+  const auto has_run_here = [&report](const formats::LoggedVoter& voter) {
+    return voter.id == report.owner && voter.address != 0 && voter.address == report.address;
+  };
+  return report.directory == ServerReport::Directory::copy && !report.is_restored() &&
+         (report.voter_sets.empty() || std::ranges::none_of(report.voter_sets.front().members, has_run_here));
+}
+
 }  // namespace
+
+std::vector<NodeId> find_swapped(const ServerReports& reports) {
+  std::vector<NodeId> swapped;
+  for (const ServerReport& first : reports) {
+    // Go from each directory to the server that has written it. A swap leads back to the first server.
+    const ServerReport* at = &first;
+    for (std::size_t hops = 0; hops < reports.size() && is_misplaced(*at); ++hops) {
+      const auto owner = std::ranges::find(reports, at->owner, &ServerReport::server);
+      if (owner == reports.end() || owner->server == at->server || owner->end.cluster != first.end.cluster) {
+        break;
+      }
+      if (owner->server == first.server) {
+        swapped.push_back(first.server);
+        break;
+      }
+      at = &*owner;
+    }
+  }
+  return swapped;
+}
 
 bool holds_directory_of(const ServerReport& report, const formats::LoggedVoter& voter) {
   return report.owner == voter.id && report.incarnation == voter.incarnation;
@@ -62,7 +91,7 @@ NodeId find_copy_founder(const ServerReports& reports) {
       best = &report;
     }
   }
-  if (!has_copy || best == nullptr || best->voter_sets.empty() ||
+  if (!has_copy || !find_swapped(reports).empty() || best == nullptr || best->voter_sets.empty() ||
       !std::ranges::all_of(reports, [best](const ServerReport& report) { return agrees_with(report, *best); })) {
     return NodeId{};
   }

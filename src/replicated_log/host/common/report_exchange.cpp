@@ -1,7 +1,9 @@
 #include "replicated_log/host/common/report_exchange.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <tuple>
+#include <utility>
 
 #include "replicated_log/node/members/relocation.hpp"
 
@@ -78,7 +80,29 @@ void ReportExchange::set_own(ServerReport report) {
   }
   report.idle_timeouts = progress_ ? own_.idle_timeouts : 0;
   own_ = std::move(report);
+  if (own_.state == ServerReport::State::serving) {
+    own_.wait_reason.clear();
+  }
   publish();
+}
+
+void ReportExchange::set_wait_reason(std::string text) {
+  own_.wait_reason = std::move(text);
+}
+
+// The limits leave room in a report for its lineages and its changes of rules.
+void ReportExchange::set_troubles(std::vector<formats::PeerTrouble> troubles) {
+  constexpr std::size_t troubles_max = 8;
+  constexpr std::size_t trouble_bytes_max = 600;
+  for (const auto& [id, stray] : strays_) {
+    troubles.push_back(stray.trouble);
+  }
+  std::ranges::stable_sort(troubles, std::greater(), &formats::PeerTrouble::kind);
+  troubles.resize(std::min(troubles.size(), troubles_max));
+  for (formats::PeerTrouble& trouble : troubles) {
+    trouble.text.resize(std::min(trouble.text.size(), trouble_bytes_max));
+  }
+  own_.troubles = std::move(troubles);
 }
 
 ServerReports ReportExchange::reports() const {
@@ -101,8 +125,9 @@ void ReportExchange::ask_all() {
   publish();
 }
 
-void ReportExchange::hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now) {
-  if (from == own_.server || std::ranges::count(listed_, from, &ServerReport::server) == 0) {
+void ReportExchange::hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now, bool is_twin) {
+  const auto listed = std::ranges::find(listed_, from, &ServerReport::server);
+  if (from == own_.server || listed == listed_.end()) {
     return;
   }
   const auto* const note = std::get_if<paxos::ReportNote>(&message.content);
@@ -114,10 +139,44 @@ void ReportExchange::hear(NodeId from, const paxos::FoundingMessage& message, Mo
   if (note == nullptr) {
     return;
   }
-  if (Result<ServerReport> report = formats::decode_report(note->bytes)) {
-    heard_[from] = {.report = std::move(*report), .at = now};
-    publish();
+  Result<ServerReport> report = formats::decode_report(note->bytes);
+  if (!report) {
+    return;
   }
+  if (is_twin || is_stray(*listed, *report)) {
+    using Kind = formats::PeerTrouble::Kind;
+    const std::string place = report->host.empty() ? "" : fmt::format(", which lists itself as {},", report->host);
+    strays_[from] = {.trouble = {.server = from,
+                                 .kind = is_twin ? Kind::twin : Kind::stray,
+                                 .text = fmt::format("another machine{} uses the id {}", place, raw(from))},
+                     .at = now};
+    return;
+  }
+  heard_[from] = {.report = std::move(*report), .at = now};
+  publish();
+}
+
+// Whether the report is from another machine than the listed one, such as a spare on which a restore is rehearsed
+// . A different address alone does not show that, because a server may list itself under another name. So the
+// listed machine must have reported too, or the sender must hold data that this member's cluster never had there.
+bool ReportExchange::is_stray(const ServerReport& listed, const ServerReport& reported) const {
+  if (reported.address == 0 || listed.address == 0 || reported.address == listed.address) {
+    return false;
+  }
+  if (const auto heard = heard_.find(listed.server);
+      heard != heard_.end() && heard->second.report.address == listed.address) {
+    return true;
+  }
+  // The data of a voter that has never joined may be what this cluster has bypassed.
+  const auto awaits_it = [&listed](const formats::LoggedVoters& voters) {
+    return std::ranges::any_of(voters.members, [&listed](const formats::LoggedVoter& voter) {
+      return voter.id == listed.server && voter.incarnation == 0;
+    });
+  };
+  const bool has_other_data = reported.directory == ServerReport::Directory::restored ||
+                              (reported.end.cluster != 0 && reported.end.cluster != own_.end.cluster);
+  return own_.directory == ServerReport::Directory::own && has_other_data &&
+         std::ranges::none_of(own_.voter_sets, awaits_it);
 }
 
 void ReportExchange::tick(MonoTime now) {
@@ -128,7 +187,9 @@ void ReportExchange::tick(MonoTime now) {
     return;
   }
   next_round_ = after_ms(now, round_ms);
-  std::erase_if(heard_, [oldest = after_ms(now, -silent_ms_max)](const auto& each) { return each.second.at < oldest; });
+  const auto is_silent = [oldest = after_ms(now, -silent_ms_max)](const auto& each) { return each.second.at < oldest; };
+  std::erase_if(heard_, is_silent);
+  std::erase_if(strays_, is_silent);
   // A server that has missed a round may have been stopped, so no decision may rest on its report.
   constexpr std::int64_t late_ms = 1200;
   for (auto& [id, heard] : heard_) {
@@ -141,7 +202,7 @@ void ReportExchange::tick(MonoTime now) {
   for (const ServerReport& report : listed_) {
     if (own_.state != ServerReport::State::serving && report.server != own_.server) {
       due_[report.server] = true;
-      if (!heard_.contains(report.server)) {
+      if (!heard_.contains(report.server) && !strays_.contains(report.server)) {
         own_.unheard.push_back(report.server);
       }
     }
@@ -153,7 +214,11 @@ std::vector<paxos::FoundingEnvelope> ReportExchange::take_outgoing(paxos::Incarn
   due_.erase(own_.server);
   std::vector<paxos::FoundingEnvelope> outgoing;
   for (const auto& [to, wants_reply] : std::exchange(due_, {})) {
-    const paxos::ReportNote note{.bytes = Blob::adopt(formats::encode_report(own_)), .wants_reply = wants_reply};
+    // The report carries this server's own line, by which the receiver tells it from another machine with its id.
+    const auto line = std::ranges::find(listed_, own_.server, &ServerReport::server);
+    ServerReport sent = line != listed_.end() ? *line : own_;
+    fill_report(sent, own_);
+    const paxos::ReportNote note{.bytes = Blob::adopt(formats::encode_report(sent)), .wants_reply = wants_reply};
     outgoing.push_back({.to = to, .message = {.sender = sender, .content = note}});
   }
   return outgoing;

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "replicated_log/formats/peer/server_report.hpp"
@@ -40,14 +41,19 @@ class ReportExchange {
   void set_own(ServerReport report);
   // Sets the end of the journal, unless a start has found that it goes beyond a damaged log.
   void set_journal_end(std::uint64_t zxid);
+  // Repeats in this server's report what it has just logged about why it waits. The text is dropped once it serves.
+  void set_wait_reason(std::string text);
+  // Replaces what the report says about the connections to other servers. Call it about once a second.
+  void set_troubles(std::vector<formats::PeerTrouble> troubles);
   [[nodiscard]] const ServerReport& own() const { return own_; }
   // Returns a report for each listed server. One that has been silent for a few seconds is not seen.
   [[nodiscard]] ServerReports reports() const;
 
   // Forgets the other servers' reports, and asks for new ones with the next take_outgoing().
   void ask_all();
-  // Call this with every bootstrap message.
-  void hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
+  // Call this with every bootstrap message. `is_twin` says that the member with this id is connected, and is not the
+  // sender.
+  void hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now, bool is_twin = false);
   // Advances the time. Call it at least once a second.
   void tick(MonoTime now);
   // Returns the messages that are due. Send them before any other bootstrap message.
@@ -59,6 +65,12 @@ class ReportExchange {
     MonoTime at{};
   };
 
+  struct Stray {
+    formats::PeerTrouble trouble;
+    MonoTime at{};
+  };
+
+  [[nodiscard]] bool is_stray(const ServerReport& listed, const ServerReport& reported) const;
   void publish() const;
 
   std::int64_t timeout_us_;
@@ -66,6 +78,7 @@ class ReportExchange {
   ServerReports listed_;
   ServerReport own_;
   std::map<NodeId, Heard> heard_;
+  std::map<NodeId, Stray> strays_;  // Other machines that have lately reported under a listed id.
   std::map<NodeId, bool> due_;  // The servers that get this one's report next, and whether they are asked for theirs.
   std::optional<MonoTime> progress_;
   MonoTime next_round_{};

@@ -168,7 +168,11 @@ void Member::end_turn(Wakeup wakeup) {
 void Member::update_report() {
   ServerReport report = updated_report(report_exchange_->own(), node_, storage_, !peers_ || peers_->is_led(now_));
   report.listed_groups = peers_ ? peers_->listed_groups() : QuorumGroups();
+  report.is_removed = peers_ && peers_->is_removed();
   report_exchange_->set_own(std::move(report));
+  if (peers_) {
+    report_exchange_->set_troubles(peers_->port().troubles());
+  }
 }
 
 void Member::watch_reports() {

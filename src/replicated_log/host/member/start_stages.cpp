@@ -39,6 +39,9 @@ void BootstrapStage::log_standing(MonoTime now) {
   constexpr std::int64_t repetition_interval_ms = 30'000;
   const paxos::Report report = founding_.report();
   std::string text = describe(report);
+  if (options_.cluster.report_exchange) {
+    options_.cluster.report_exchange->set_wait_reason(text);
+  }
   if (options_.cluster.report_exchange &&
       (report.standing != paxos::Standing::member || report.objection != paxos::Objection::none)) {
     text += ". If this lasts, run quorate doctor";

@@ -38,6 +38,11 @@ void BootstrapPort::receive(MonoTime now, std::vector<PeerPort::FoundingReceived
     for (const auto& [from, message] : received) {
       report_exchange_->hear(from, message, now);
     }
+    if (now >= next_troubles_) {
+      constexpr std::int64_t troubles_interval_ms = 500;
+      next_troubles_ = after_ms(now, troubles_interval_ms);
+      report_exchange_->set_troubles(port_.troubles());
+    }
     report_exchange_->tick(now);
     send(report_exchange_->take_outgoing(incarnation_));
   }

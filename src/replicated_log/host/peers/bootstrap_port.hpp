@@ -31,6 +31,7 @@ class BootstrapPort {
   std::vector<NodeId> listed_;
   std::shared_ptr<ReportExchange> report_exchange_;
   paxos::Incarnation incarnation_;
+  MonoTime next_troubles_{};  // When to update the troubles in this server's report.
   std::vector<LinkEvent> events_;
   std::vector<PeerPort::Received> messages_;
 };

@@ -540,6 +540,27 @@ bool PeerPort::is_incompatible(NodeId peer) const {
          clock_.now < after_ms(*neighbour->incompatible_at, refusal_memory_ms);
 }
 
+std::vector<formats::PeerTrouble> PeerPort::troubles() const {
+  using Kind = formats::PeerTrouble::Kind;
+  std::vector<formats::PeerTrouble> found;
+  for (const auto& [id, neighbour] : table_.neighbours()) {
+    formats::PeerTrouble trouble{.server = id};
+    if (!is_connected(id)) {
+      trouble.text = trouble_with(id);
+      trouble.kind = is_incompatible(id)                       ? Kind::incompatible
+                     : neighbour.answers.is_recent(clock_.now) ? Kind::refusing
+                                                               : Kind::unreachable;
+    } else if (neighbour.doubts.has_lasted(peer_handshake_timeout_ms, clock_.now)) {
+      trouble.text = neighbour.inbound_warning.text;
+      trouble.kind = Kind::twin;
+    }
+    if (!neighbour.peer.host.empty() && !trouble.text.empty()) {
+      found.push_back(std::move(trouble));
+    }
+  }
+  return found;
+}
+
 std::string PeerPort::trouble_with(NodeId peer) const {
   const Neighbour* const neighbour = table_.find(peer);
   if (neighbour == nullptr) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "replicated_log/formats/peer/peer_payload.hpp"
+#include "replicated_log/formats/peer/server_report.hpp"
 #include "replicated_log/host/peers/peer_acceptor.hpp"
 #include "replicated_log/host/peers/peer_dialer.hpp"
 #include "replicated_log/host/peers/peer_table.hpp"
@@ -125,6 +126,8 @@ class PeerPort {
   [[nodiscard]] std::int64_t round_trip_us(NodeId peer) const;
   // The logged reason why there is no link; empty if none is known.
   [[nodiscard]] std::string trouble_with(NodeId peer) const;
+  // Returns the logged troubles with all listed peers that still last, for this server's report.
+  [[nodiscard]] std::vector<formats::PeerTrouble> troubles() const;
   // Whether the member is disconnected, and in the last few seconds a server with its id has said that it belongs to
   // another cluster.
   [[nodiscard]] bool is_foreign(NodeId peer) const;

@@ -292,7 +292,10 @@ void PeerService::take_founding(MonoTime now) {
     }
     loss_.hear(from, message, now);
     if (options_.cluster.report_exchange) {
-      options_.cluster.report_exchange->hear(from, message, now);
+      const raft::Member* const member = raft::find_member(node_.core().configuration(), from);
+      const bool is_twin =
+          member != nullptr && port_.is_connected(from) && member->incarnation_high != message.sender.high;
+      options_.cluster.report_exchange->hear(from, message, now, is_twin);
     }
     founding_.receive(from, message);
   }
@@ -347,6 +350,13 @@ void PeerService::tick(MonoTime now) {
   tell_withheld_vote(now);
 }
 
+void PeerService::warn_of_wait(std::string text) {
+  options_.logger.warning(text);
+  if (options_.cluster.report_exchange) {
+    options_.cluster.report_exchange->set_wait_reason(std::move(text));
+  }
+}
+
 void PeerService::tell_withheld_vote(MonoTime now) {
   constexpr std::int64_t patience_timeouts = 5;
   const node::RollCall::Verdict& verdict = node_.gate().roll_call();
@@ -356,7 +366,7 @@ void PeerService::tell_withheld_vote(MonoTime now) {
     warn_of_vote_ = after_ms(now, patience_timeouts * options_.cluster.election_ms);
   } else if (now >= *warn_of_vote_) {
     warn_of_vote_ = after_ms(now, difference_patience_ms);
-    options_.logger.warning(
+    warn_of_wait(
         awaited.empty()
             ? describe_holder(verdict.holder, node_.core().configuration())
             : fmt::format(
@@ -421,8 +431,8 @@ void PeerService::tell_difference(MonoTime now) {
     is_difference_told_ = difference_.empty();
   } else if (!is_difference_told_ &&
              now >= after_ms(differs_since_, is_led(now) ? difference_patience_ms : leaderless_ms)) {
-    options_.logger.warning("the server lines differ from the cluster's membership, which takes precedence: " +
-                            difference_ + ". " + difference_remedy());
+    warn_of_wait("the server lines differ from the cluster's membership, which takes precedence: " + difference_ +
+                 ". " + difference_remedy());
     is_difference_told_ = true;
   }
 }
@@ -433,6 +443,11 @@ std::string PeerService::dropped_voters() const {
 }
 
 std::string PeerService::difference_remedy() const {
+  const raft::Configuration& logged = node_.core().configuration();
+  const auto is_here = [this](NodeId id) { return id == options_.node || port_.is_connected(id); };
+  if (!is_led(turn_) && !raft::incoming_quorums(logged).is_quorum(is_here)) {
+    return node::remedy_without_quorum(logged);
+  }
   if (const std::string dropped = dropped_voters(); !dropped.empty()) {
     return fmt::format(
         "The cluster has no quorum without {}, which the files of other voters have dropped. Stop no server yet. Give "
@@ -440,8 +455,7 @@ std::string PeerService::difference_remedy() const {
         "remove the old hosts' lines only from the new hosts' files.",
         dropped);
   }
-  const raft::Configuration& logged = node_.core().configuration();
-  return node::remedy_for_difference(logged, options_.reconfig_enabled) +
+  return node::remedy_for_difference(options_.reconfig_enabled) +
          (logged.groups == groups_ ? ""
                                    : " Groups and weights in the files count only once all members have loaded the "
                                      "same ones, so check the other servers' files and logs too; see docs/quorums.md.");
@@ -465,6 +479,13 @@ void PeerService::tell_other_cluster(MonoTime now) {
   if (report.objection == paxos::Objection::two_clusters && !will_follow) {
     options_.logger.error(paxos::describe(report) + (options_.cluster.report_exchange ? ". Run quorate doctor" : ""));
   }
+}
+
+bool PeerService::is_removed() const {
+  // The port remembers a refusal for good, so it counts only while some peer goes on refusing.
+  return node_.contact().is_removed() ||
+         (port_.is_removed() && !is_led(turn_) &&
+          std::ranges::contains(port_.troubles(), formats::PeerTrouble::Kind::refusing, &formats::PeerTrouble::kind));
 }
 
 bool PeerService::must_begin_anew() const {

@@ -90,6 +90,9 @@ class PeerService {
   [[nodiscard]] std::string dropped_voters() const;
   // The listed servers that belong to another cluster.
   [[nodiscard]] std::vector<NodeId> foreign_servers() const;
+  // Whether the cluster has removed this server. One that was down at the time knows that only from the members'
+  // refusals.
+  [[nodiscard]] bool is_removed() const;
   // Whether the configuration file no longer lists this server.
   [[nodiscard]] bool is_leaving() const { return unlisted_since_.has_value(); }
 
@@ -107,6 +110,8 @@ class PeerService {
   void set_peers(node::PeerList list, MonoTime now);
   void take_link_events(MonoTime now);
   void deliver(NodeId from, formats::PeerMessage& message);
+  // Logs why this server waits, and repeats that in its report.
+  void warn_of_wait(std::string text);
   void tell_withheld_vote(MonoTime now);
   void follow_server_lines(MonoTime now);
   void describe_links();

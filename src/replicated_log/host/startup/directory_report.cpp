@@ -165,8 +165,11 @@ ServerReport report_of(const StartOptions& options, const storage::DataDirectory
   } else {
     const std::optional<DataEnd> origin = origin_of(directory);
     report.origin = origin && origin->cluster != report.end.cluster ? origin : std::nullopt;
-    report.voter_sets =
-        voter_sets_of(inspection.configuration, committed_configuration(inspection.recovery.log.recovered));
+    const raft::Configuration committed = committed_configuration(inspection.recovery.log.recovered);
+    report.voter_sets = voter_sets_of(inspection.configuration, committed);
+    report.is_removed = std::ranges::any_of(committed.removed, [&report](const raft::RemovedMember& gone) {
+      return gone.id == report.server && gone.incarnation_high == report.incarnation;
+    });
   }
   report.has_left = report.origin &&
                     paxos::is_successor({.high = directory.identity().cluster_high}, {.high = report.origin->cluster});

@@ -193,19 +193,24 @@ std::string difference_between(ServerLines listed, const raft::Configuration& co
   return text;
 }
 
-std::string remedy_for_difference(const raft::Configuration& configuration, bool reconfig_enabled) {
+std::string remedy_for_difference(bool reconfig_enabled) {
+  return reconfig_enabled ? "Correct the server lines, or change the membership with quorate members."
+                          : "Give all running members the same server lines, restart them one at a time, and "
+                            "start the servers that are listed; the membership then follows.";
+}
+
+std::string remedy_without_quorum(const raft::Configuration& configuration) {
   std::string voters;
   for (const raft::Member& member : configuration.members) {
     if (member.role == raft::MemberRole::voter) {
       append_item(voters, std::to_string(raw(member.id)));
     }
   }
-  const std::string remedy = reconfig_enabled
-                                 ? "Correct the server lines, or change the membership with quorate members."
-                                 : "Give all running members the same server lines, restart them one at a time, and "
-                                   "start the servers that are listed; the membership then follows.";
   const char* const needed = configuration.groups.empty() ? "a majority" : "a quorum";
-  return remedy + " If there is no leader, list and start " + needed + " of the present voters, which are " + voters +
+  return std::string(
+             "This server reaches no quorum. Taking lines out of the files cannot bring one back, because only a "
+             "leader changes the membership. List and start ") +
+         needed + " of the present voters, which are " + voters +
          ". If they are gone for good, quorate doctor may advise quorate rescue.";
 }
 

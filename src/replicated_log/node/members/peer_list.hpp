@@ -67,6 +67,8 @@ void add_wanted(std::vector<Peer>& peers, const std::vector<formats::ServerLine>
 [[nodiscard]] std::string difference_between(ServerLines listed, const raft::Configuration& configuration,
                                              const HostLookup& lookup = {});
 // Returns advice for the operator on resolving what difference_between() reports, in whole sentences.
-[[nodiscard]] std::string remedy_for_difference(const raft::Configuration& configuration, bool reconfig_enabled);
+[[nodiscard]] std::string remedy_for_difference(bool reconfig_enabled);
+// The same for a server that reaches no quorum of the voters in `configuration`.
+[[nodiscard]] std::string remedy_without_quorum(const raft::Configuration& configuration);
 
 }  // namespace quorate::node
