@@ -72,6 +72,21 @@ def down_and_listed(options):
         check(not was_set_aside(cluster.members[4]), "the listed server lost its place")
 
 
+def observer_with_its_old_file(options):
+    """R-420: the file of an observer keeps no voter."""
+    with running(Cluster(options, 6, observers=(6,))) as cluster:
+        put_data(cluster.members[1])
+        for number in (1, 2, 3):
+            member = cluster.members[number]
+            member.stop()
+            del member.settings["server.4"], member.settings["server.5"]
+            member.start()
+        for number in (4, 5):
+            cluster.members[number].kill()
+        await_voters(cluster, [1, 2, 3])
+        has_data(cluster.members[6])
+
+
 def all_hosts_replaced(options):
     """R-420: every machine is replaced in turn. The first then returns, although its log names no current member."""
     cluster = Cluster(options, 6)
@@ -283,6 +298,7 @@ def main():
     report = cases.Report(options.only)
     report.run("five to three by files, and back to four", five_to_three_and_back, options)
     report.run("a member that is down and listed stays", down_and_listed, options)
+    report.run("an observer keeps its old file", observer_with_its_old_file, options)
     report.run("all hosts are replaced by files", all_hosts_replaced, options)
     report.run("a member with reconfig enabled blocks retirement", member_without_report, options)
     report.run("one to three to one by reloaded lines", reloaded_lines, options)

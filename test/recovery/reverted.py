@@ -82,8 +82,8 @@ def a_survivor_without_weight(options):
     a_survivor_that_answers(options, 0)
 
 
-def an_observer_that_knows_better(options, voters=3, keeps_voters=False):
-    """R-147. The voters wait, and the doctor offers both histories."""
+def an_observer_that_knows_better(options, voters=3, keeps_voters=False, is_lost=False):
+    """R-147, R-148. The voters wait, and the doctor offers both histories, or theirs if the observer is lost."""
     settings = {**SETTINGS, "db.autocreate": "true", "standaloneEnabled": "false"}
     with running(trio(options, settings, count=voters + 1, observers=[voters + 1])) as cluster:
         *others, observer = cluster
@@ -100,6 +100,16 @@ def an_observer_that_knows_better(options, voters=3, keeps_voters=False):
               others[0].log_tail())
         serves_nobody(others, 1)
         operator = Operator(options, cluster.members, observer.home, None)
+        if is_lost:
+            check(all(server.logs("has the newest writes", 60) for server in others), "every voter has heard it")
+            observer.kill()
+            serves_nobody(others, 4)
+            operator.gone = {observer.number}
+            operator.work(others[0])
+            check("server 4 has reported that entry" in " ".join(operator.transcript.split()), operator.transcript)
+            second = synced(others[0]).create("/owner", b"second")
+            check(second.error == 0 and second.zxid > first.zxid + 2**31, f"{second} after {first}")
+            return
         operator.work(others[0], " --keep 1" if keeps_voters else "")
         said = " ".join(operator.transcript.split())
         if keeps_voters:
@@ -114,6 +124,10 @@ def an_observer_that_knows_better(options, voters=3, keeps_voters=False):
 
 def an_observer_that_is_overruled_for_a_sole_voter(options):
     an_observer_that_knows_better(options, 1, True)
+
+
+def an_observer_that_is_heard_and_then_lost(options):
+    an_observer_that_knows_better(options, is_lost=True)
 
 
 def an_observer_that_is_silent(options):
@@ -282,6 +296,35 @@ def back_to_the_originals_beside_the_leader(options):
     back_to_the_originals(options, True)
 
 
+def moved_back_over_the_old_files(options):
+    """R-146. The old files keep their creation times, and yet the abandoned spare disk is refused afterwards."""
+    with guarded_cluster(options) as cluster:
+        leader = cluster.leader()
+        moved, other = cluster.followers(leader)
+        own, spare = moved.home / "original", moved.home / "spare"
+        moved.stop()
+        moved.data.rename(own)
+        shutil.copytree(own, moved.data)
+        moved.start()
+        same(synced(moved).create("/owner", b"first").error, 0, "the write")
+        waiting.let_pass(1)  # The others store the new directory's creation time.
+        moved.stop()
+        moved.data.rename(spare)
+        own.rename(moved.data)
+        shutil.copytree(spare, moved.data, dirs_exist_ok=True)
+        moved.start()
+        synced(moved)
+        waiting.let_pass(1)
+        for server in cluster:
+            server.stop()
+        shutil.rmtree(moved.data)
+        spare.rename(moved.data)
+        launch(moved, other)
+        check(moved.logs("has seen it run on a later copy", 60), moved.log_tail())
+        leader.launch()
+        all_have_the_write(cluster)
+
+
 def a_lower_start_counter(options):
     """F-706. A start with the clock years ahead raises the counter. Only a return to an older copy needs a resync."""
     with guarded_cluster(options) as cluster:
@@ -324,5 +367,6 @@ if __name__ == "__main__":
     CASES = (a_survivor_that_answers, a_survivor_without_weight, an_observer_that_knows_better,
              an_observer_that_is_overruled_for_a_sole_voter, an_observer_that_is_silent, a_late_survivor,
              a_moved_directory, moved_directories, back_to_the_originals, back_to_the_originals_beside_the_leader,
+             an_observer_that_is_heard_and_then_lost, moved_back_over_the_old_files,
              a_lower_start_counter, a_host_without_its_lines, both_sides_of_a_fork)
     run_together(servers.arguments(__doc__).parse_args(), [(each.__name__.replace("_", " "), each) for each in CASES])

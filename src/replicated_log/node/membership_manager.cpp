@@ -298,7 +298,7 @@ bool MembershipManager::follow_groups(Round& round) {
     return false;
   }
   const std::string words = "changing the quorums to " + formats::describe_groups(settings_.groups) +
-                            ", as the configuration files of all reachable members say";
+                            ", as the configuration files of all reachable voters say";
   const Result<void> accepted = propose(round, Change::Kind::groups, current().members, settings_.groups);
   log_once(accepted ? words : words + "; postponed: " + accepted.error().message, false);
   return accepted.has_value();

@@ -8,7 +8,7 @@
 //
 // These always hold:
 //  - A connected member is never replaced (F-702). A member is never retired while any reachable member, itself
-//    included, lists it. A member's role changes only if all reachable members' files agree,
+//    included, lists it. A member's role changes only if all reachable voters' files agree,
 //    or if it is a voter that other voters' files have dropped while the cluster depends on it.
 //  - A sole voter whose file lists more voters adds them all in one change, once a quorum of them has caught up
 //

@@ -46,6 +46,9 @@ void DiskHandover::note_readiness(NodeId peer, bool is_ready) {
 void DiskHandover::observe(MonoTime now, std::int64_t flush_us) {
   const Index last = core_.log().last().index;
   const bool has_grown = std::exchange(last_, last) < last;
+  if (core_.leader() == failed_successor_) {
+    failed_successor_ = NodeId{};
+  }
   if (core_.peers().empty()) {
     return;  // This server does not lead, or it is alone.
   }
@@ -123,27 +126,31 @@ NodeId DiskHandover::choose(MonoTime now) {
   }
   if (now > after_us(last_handover_, wait_us() + disk_handovers_remembered_us)) {
     handovers_ = 0;
+    failed_successor_ = NodeId{};
   }
   const bool is_starving = starved_us_ >= wait_us();
   if (!is_starving && !have_others_a_quorum(now)) {
     return NodeId{};
   }
-  // The previous successor comes last, because it may have refused for a reason that the leader cannot see.
+  // A successor that has not taken over comes last, because it may have refused for a reason that the leader cannot
+  // see.
   const auto rank = [this](const raft::Progress& peer) {
-    return std::tuple(peer.id() != last_successor_, peer.priority, followers_[peer.id()].score);
+    return std::tuple(peer.id() != failed_successor_, peer.priority, followers_[peer.id()].score);
   };
   const raft::Progress* best = nullptr;
   bool is_due = is_starving;
   for (const raft::Progress& peer : core_.peers()) {
     const Follower& follower = followers_[peer.id()];
-    if (!follower.has_won || !follower.is_ready || !is_responsive(peer, now) ||
-        !core_.electorate().incoming().has_weight(peer.id()) || (follower.score < score_needed && !is_starving)) {
+    const bool is_faster = is_starving ? follower.has_won : follower.score >= score_needed;
+    if (!is_faster || !follower.is_ready || !is_responsive(peer, now) ||
+        !core_.electorate().incoming().has_weight(peer.id())) {
       continue;
     }
     is_due = is_due || elapsed_us(follower.scoring_since, probed_) >= wait_us();
     best = best == nullptr || rank(peer) > rank(*best) ? &peer : best;
   }
-  if (best == nullptr || !is_due) {
+  // One lost probe does not cost the best voter its turn. It either wins a later one, or soon loses its score.
+  if (best == nullptr || !is_due || !followers_[best->id()].has_won) {
     return NodeId{};
   }
   for (auto& [id, follower] : followers_) {
@@ -152,8 +159,8 @@ NodeId DiskHandover::choose(MonoTime now) {
   starved_us_ = 0;
   handovers_ = std::min(handovers_ + 1, disk_wait_doublings_max);
   last_handover_ = now;
-  last_successor_ = best->id();
-  return last_successor_;
+  failed_successor_ = best->id();
+  return best->id();
 }
 
 }  // namespace quorate::node

@@ -61,7 +61,7 @@ class DiskHandover {
   std::int64_t starved_us_ = 0;
   unsigned handovers_ = 0;  // How many this server has begun lately.
   MonoTime last_handover_{};
-  NodeId last_successor_{};
+  NodeId failed_successor_{};  // The target of the latest handover, until this server has seen it lead.
 };
 
 }  // namespace quorate::node

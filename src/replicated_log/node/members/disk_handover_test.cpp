@@ -154,6 +154,42 @@ TEST_F(SlowLeader, prefers_a_high_priority_skips_a_voter_that_is_not_ready_and_t
   EXPECT_EQ(choice_within(11'000), follower(2));
 }
 
+TEST_F(SlowLeader, chooses_the_same_voter_again_if_that_has_taken_over) {
+  const auto hand_over = [this](unsigned from, unsigned to) {
+    for (auto& [id, server] : cluster_.servers()) {
+      server.is_stalled = false;
+    }
+    cluster_.settle();
+    ASSERT_TRUE(cluster_.core(from).transfer_leadership(NodeId{to}));
+    cluster_.collect(cluster_.server(from));
+    cluster_.settle();
+    ASSERT_EQ(cluster_.core(leader_).leader(), NodeId{to});
+    handover_.observe(cluster_.clock_of(leader_), 0);
+  };
+  for (int episode = 0; episode < 2; ++episode) {
+    for (unsigned number = 1; number <= 4; ++number) {
+      cluster_.core(leader_).set_priority_of(NodeId{follower(number)}, number == 2 ? 100 : 1);
+    }
+    disks_.clear();
+    disks_[leader_].flush_ms = 40;
+    ASSERT_EQ(choice_within(11'000), follower(2)) << "episode " << episode;
+    hand_over(leader_, follower(2));
+    hand_over(follower(2), leader_);
+  }
+}
+
+TEST_F(SlowLeader, waits_for_the_preferred_voter_if_that_has_only_lost_a_probe) {
+  for (unsigned number = 1; number <= 4; ++number) {
+    cluster_.core(leader_).set_priority_of(NodeId{follower(number)}, number == 2 ? 100 : 1);
+  }
+  disks_[leader_].flush_ms = 40;
+  EXPECT_EQ(choice_within(4925), 0U);
+  disks_[follower(2)].flush_ms = 40;
+  EXPECT_EQ(choice_within(200), 0U);
+  disks_[follower(2)].flush_ms = step_ms;
+  EXPECT_EQ(choice_within(500), follower(2));
+}
+
 TEST_F(SlowLeader, stays_while_every_quorum_needs_its_disk) {
   cluster_.crash(follower(3));
   cluster_.crash(follower(4));

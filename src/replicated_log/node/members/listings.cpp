@@ -74,9 +74,11 @@ void Listings::observe(const raft::Configuration& current, const std::function<M
     } else if (report.listed == nullptr) {
       is_anyone_unknown = true;
     } else {
-      listed_.insert(report.listed->ids.begin(), report.listed->ids.end());
-      note_roles(*report.listed);
-      are_groups_disputed_ = are_groups_disputed_ || report.listed->groups != own_groups_;
+      if (member.role == raft::MemberRole::learner && std::ranges::binary_search(report.listed->observers, member.id)) {
+        note_observers_file(current, member.id, *report.listed);
+      } else {
+        note_voters_file(*report.listed);
+      }
       if (report.has_caught_up) {
         caught_up_.insert(member.id);
       }
@@ -118,7 +120,23 @@ void Listings::note_demotion(const raft::Configuration& current, const Reachable
   }
 }
 
-void Listings::note_roles(const formats::ListedServers& listed) {
+// An observer's file has no say about the voters, as in ZooKeeper. If it had, one that the operator has forgotten would
+// keep stopped voters in the quorum.
+void Listings::note_observers_file(const raft::Configuration& current, NodeId observer,
+                                   const formats::ListedServers& listed) {
+  for (const NodeId id : listed.observers) {
+    if (!raft::is_voter(current, id)) {
+      listed_.insert(id);
+    }
+  }
+  if (const formats::ServerLine* const line = find_line(own_, observer); line != nullptr && !line->observer) {
+    disputed_.insert(observer);
+  }
+}
+
+void Listings::note_voters_file(const formats::ListedServers& listed) {
+  listed_.insert(listed.ids.begin(), listed.ids.end());
+  are_groups_disputed_ = are_groups_disputed_ || listed.groups != own_groups_;
   for (const formats::ServerLine& line : own_) {
     const NodeId id = node_id(line.id);
     if (!std::ranges::binary_search(listed.ids, id) ||
@@ -154,8 +172,8 @@ std::optional<Joiners::Step> Listings::retire(const raft::Configuration& current
   const bool is_unreachable = unlinked_since_.contains(chosen->id);
   Joiners::Step step{.target = current.members,
                      .words = "retiring server " + std::to_string(raw(chosen->id)) +
-                              (is_unreachable ? ": it is unreachable and no reachable member lists it"
-                                              : ": no reachable member, not even that server, lists it") +
+                              (is_unreachable ? ": it is unreachable and no reachable voter lists it"
+                                              : ": neither that server nor a reachable voter lists it") +
                               " in its configuration file",
                      .is_warning = is_unreachable};
   std::erase(step.target, *chosen);
@@ -220,7 +238,7 @@ std::optional<Joiners::Step> Listings::change_role(const raft::Configuration& cu
   Joiners::Step step{.target = current.members,
                      .words = "making server " + std::to_string(line.id) +
                               (line.observer ? " a voter" : " an observer") +
-                              ", as the configuration files of all reachable members say"};
+                              ", as the configuration files of all reachable voters say"};
   set_observer(*std::ranges::find(step.target, chosen->id, &raft::Member::id), line, !line.observer);
   return step;
 }

@@ -8,7 +8,8 @@
 //
 // Invariant: a member is retired, or gets the role in its line, only if the files of every reachable member, and of a
 // quorum of the voters, are known to say so. The demotion of dropped voters needs the same reports, but not
-// their agreement. A missing report therefore delays a change and never causes one.
+// their agreement. A missing report therefore delays a change and never causes one. An observer whose own file keeps it
+// an observer has no say about the voters: its file only keeps its own role, and the observers that it lists.
 
 #include <cstdint>
 #include <functional>
@@ -87,7 +88,7 @@ class Listings {
   // the files list, or the limit of seven is reached. Unreachable voters are demoted first, and the leader last.
   [[nodiscard]] std::optional<Joiners::Step> change_role(const raft::Configuration& current) const;
 
-  // Returns whether the files of all reachable members have the same groups and weights as this server's.
+  // Returns whether the files of all reachable voters have the same groups and weights as this server's.
   [[nodiscard]] bool agree_on_groups() const { return is_complete_ && !are_groups_disputed_; }
 
   // Returns the servers in `departed` (ChangeDriver::departed) that a reachable member still lists, and that may
@@ -102,14 +103,15 @@ class Listings {
 
  private:
   void note_demotion(const raft::Configuration& current, const ReachableFiles& files, MonoTime now);
-  void note_roles(const formats::ListedServers& listed);
+  void note_observers_file(const raft::Configuration& current, NodeId observer, const formats::ListedServers& listed);
+  void note_voters_file(const formats::ListedServers& listed);
 
   NodeId self_;
   std::span<const formats::ServerLine> own_;
   QuorumGroups own_groups_;
   bool are_groups_disputed_ = false;
   std::map<NodeId, MonoTime> unlinked_since_;
-  std::set<NodeId> listed_;    // The ids that this server or a connected member lists.
+  std::set<NodeId> listed_;    // The ids that the file of this server or of a connected member keeps.
   std::set<NodeId> disputed_;  // The ids that a connected member omits, or lists in another role than this server does.
   std::set<NodeId> caught_up_;
   bool is_reloading_ = false;

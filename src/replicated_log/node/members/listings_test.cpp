@@ -74,7 +74,20 @@ TEST_F(ListingsOfFive, a_member_that_only_the_leader_lists_stays) {
   EXPECT_EQ(retired_within(60'000), 0U);
 }
 
-TEST_F(ListingsOfFive, an_observer_keeps_a_member_listed_but_is_no_part_of_the_majority) {
+TEST_F(ListingsOfFive, the_old_file_of_an_observer_keeps_observers_but_no_voter) {
+  current.members.push_back({.id = NodeId{6}, .incarnation_high = 6, .role = raft::MemberRole::learner});
+  current.members.push_back({.id = NodeId{7}, .incarnation_high = 7, .role = raft::MemberRole::learner});
+  const formats::ListedServers old_file{
+      .ids = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}, NodeId{6}, NodeId{7}},
+      .observers = {NodeId{4}, NodeId{6}, NodeId{7}}};
+  reports[6] = {.is_linked = true, .has_acknowledged = true, .listed = &old_file};
+  EXPECT_EQ(retired_within(2000), 5U);
+  EXPECT_EQ(retired_within(0), 4U);
+  EXPECT_EQ(retired_within(60'000), 0U);
+  EXPECT_TRUE(listings.still_listed({{NodeId{5}, "old:5:9:participant"}}).empty());
+}
+
+TEST_F(ListingsOfFive, a_future_voter_keeps_a_member_listed_but_is_no_part_of_the_majority) {
   current.members.push_back({.id = NodeId{6}, .incarnation_high = 6, .role = raft::MemberRole::learner});
   const formats::ListedServers four_and_itself{.ids = {NodeId{4}, NodeId{6}}};
   reports[6] = {.is_linked = true, .has_acknowledged = true, .listed = &four_and_itself};
@@ -261,6 +274,19 @@ TEST_F(RolesInFiles, one_reachable_file_that_differs_or_is_unknown_prevents_a_ch
   EXPECT_EQ(changes(), Steps{}) << "no majority has reported";
   reports[2] = reports[4];
   EXPECT_EQ(changes(), Steps{"vvvv"});
+}
+
+TEST_F(RolesInFiles, the_old_file_of_an_observer_keeps_only_its_own_role) {
+  start("vvvvvoo", "vvvoovo");
+  formats::ListedServers old_file = report_of_lines(lines_of("vvvvvoo"));
+  old_file.groups = {{.server = NodeId{1}, .weight = 2}};
+  reports[7].listed = &old_file;
+  EXPECT_EQ(changes(), (Steps{"vvvvvvo", "vvvovvo", "vvvoovo"}));
+  EXPECT_TRUE(listings.agree_on_groups());
+  lines = lines_of("vvvoovv");
+  file = report_of_lines(lines);
+  listings.set_own(lines);
+  EXPECT_EQ(changes(), Steps{}) << "its own file does not make it a voter";
 }
 
 // Server 1 leads six voters. The files of 4 to 6 list only those three, and the other files list all six.

@@ -144,6 +144,18 @@ TEST_F(Gate, a_voter_that_answers_is_not_outvoted) {  // R-142
   EXPECT_EQ(gate->roll_call().holder, NodeId{3});
   answers.erase(3);
   run(60);
+  EXPECT_EQ(core->vote_floor(), at(1, 5)) << "its silence does not undo the commit (R-148)";
+  EXPECT_EQ(core->role(), raft::Role::follower);
+}
+
+TEST_F(Gate, the_uncommitted_entries_of_a_voter_count_only_while_it_answers) {
+  answers = {{2, same}, {3, same}};
+  answers[3].last = at(1, 6);
+  run(10);
+  EXPECT_EQ(core->vote_floor(), at(1, 6));
+  answers.erase(3);
+  run(60);
+  EXPECT_EQ(gate->roll_call().holder, NodeId{});
   EXPECT_EQ(core->role(), raft::Role::candidate);
 }
 
@@ -201,6 +213,26 @@ TEST_F(GateWithObserver, its_committed_position_is_not_outvoted) {  // R-147
   answers[3].last = at(1, 5);
   run(1);
   EXPECT_EQ(gate->roll_call().holder, NodeId{}) << "server 3 can be elected";
+}
+
+TEST_F(GateWithObserver, its_committed_position_outlasts_its_silence) {
+  start_with(3);
+  observer.commit = observer.last = at(1, 5);
+  answers[4] = observer;
+  run(10);
+  EXPECT_FALSE(gate->roll_call().is_holder_silent);
+  answers.erase(4);
+  gate->disconnected(NodeId{4});
+  run(300);
+  EXPECT_EQ(core->vote_floor(), at(1, 5));
+  EXPECT_EQ(core->role(), raft::Role::follower);
+  EXPECT_EQ(gate->roll_call().holder, NodeId{4});
+  EXPECT_TRUE(gate->roll_call().is_holder_silent);
+  answers[3].last = at(1, 5);
+  run(1);
+  EXPECT_EQ(gate->roll_call().holder, NodeId{}) << "server 3 can be elected";
+  (void)gate->tick(now, true);
+  EXPECT_EQ(core->vote_floor(), raft::LogId{}) << "this server has caught up";
 }
 
 TEST_F(GateWithObserver, one_that_joined_in_the_lost_entries_is_heard_too) {

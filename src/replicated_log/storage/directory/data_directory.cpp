@@ -383,6 +383,9 @@ Result<void> DataDirectory::begin_start(std::uint64_t starts_seen, std::uint64_t
   // This write replaces a lost slot, which is the only evidence for this doubt.
   slot_.is_in_doubt = slot_.is_in_doubt || may_lack_vote();
   has_begun_start_ = true;
+  // The peers know a member's current directory by its younger identity file. Files that were copied over
+  // existing ones keep the creation times of those, so a copy always writes a new file.
+  must_renew_identity_ = is_copy_;
   const Result<void> written = write_slot();
   // The operator's file must not end up in a later copy.
   return written && is_copy_trusted_ ? remove_files(*disk_, paths_.data, trust_file_name) : written;
@@ -395,18 +398,19 @@ Result<void> DataDirectory::replace_identity_file() {
     return std::unexpected(own.error());
   }
   identity_file_ = std::move(*own);
+  must_renew_identity_ = false;
   return {};
 }
 
 Result<void> DataDirectory::write_slot() {
   are_slots_equal_ = false;
-  if (identity_file_ == nullptr || disk_->is_shared(identity_path())) {
+  if (identity_file_ == nullptr || must_renew_identity_ || disk_->is_shared(identity_path())) {
     const Result<void> own = replace_identity_file();
     if (!own && (identity_file_ == nullptr || own.error().code != ErrorCode::no_space)) {
       return own;
     }
-    // A full disk has no space for a new file, so the hard-linked one is overwritten. Keeping the server running
-    // matters more than the backup that shares the file.
+    // A full disk has no space for a new file, so the present one is overwritten. Keeping the server running matters
+    // more than a backup that shares the file.
   }
   ++slot_.number;
   // A copy keeps the creation time of its original until its doubt ends, so that a restart does not end it.

@@ -200,6 +200,7 @@ class DataDirectory {
   bool is_new_ = false;
   bool is_copy_ = false;
   bool is_copy_trusted_ = false;
+  bool must_renew_identity_ = false;  // The copy has started, and still has the identity file that it came with.
   bool has_begun_start_ = false;
   bool may_be_mounted_over_ = false;
 };

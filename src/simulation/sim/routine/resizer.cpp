@@ -114,11 +114,14 @@ void Resizer::switch_off(NodeId id) {
 }
 
 // A configuration file that the operator has forgotten to edit may delay the change, but the remaining members must
-// still serve.
-void Resizer::serve_with_forgotten_file() {
+// still serve. An observer's file does not even delay the removal of voters.
+void Resizer::serve_with_forgotten_file(NodeId forgotten) {
   fleet_.count("changes of the members with a forgotten file");
   fleet_.wait(2 * pause_us_max);
   checker_.expect_service(kept_);
+  if (!before_.votes(forgotten) && added_.size() == 0 && after_.observers == before_.observers) {
+    checker_.expect_members(after_);
+  }
 }
 
 // ---- The procedures that docs/membership.md gives for changing the members.
@@ -143,7 +146,7 @@ void Resizer::by_restarts() {
     }
   }
   if (forgotten != NodeId{}) {
-    serve_with_forgotten_file();
+    serve_with_forgotten_file(forgotten);
     take_step(forgotten);
   }
 }
@@ -195,7 +198,7 @@ void Resizer::by_reloading() {
     fleet_.wait(prng_.between(0, pause_us_max));
   }
   if (forgotten != NodeId{}) {
-    serve_with_forgotten_file();
+    serve_with_forgotten_file(forgotten);
     fleet_.write_lines(forgotten, after_, true);
   }
   checker_.expect_service(added_);

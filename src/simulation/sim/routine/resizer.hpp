@@ -28,7 +28,7 @@ class Resizer {
   [[nodiscard]] NodeId draw_forgotten();
   void start_new(NodeId id, const Layout& file);
   void switch_off(NodeId id);
-  void serve_with_forgotten_file();
+  void serve_with_forgotten_file(NodeId forgotten);
 
   void by_restarts();
   void by_restarts_in_two_rounds();

@@ -146,6 +146,30 @@ TEST(StorageDoubt, begins_with_a_copy_that_was_put_back) {  // F-706
   EXPECT_GT(at, 10U);
 }
 
+// The old directory keeps its creation times when the files of the spare disk are copied back over it.
+TEST(StorageDoubt, a_copy_over_old_files_becomes_younger_than_its_source) {
+  const auto birth_after_start = [](Disk& disk) {
+    {
+      auto directory = storage::DataDirectory::open(wire::content_format, disk, test_paths, test_identity);
+      EXPECT_TRUE(directory && directory->begin_start(0));
+    }
+    disk.restart();
+    return disk.birth_of("data/identity");
+  };
+  Disk own;
+  const std::uint64_t first = birth_after_start(own);
+  EXPECT_EQ(birth_after_start(own), first) << "an ordinary start keeps the file";
+  Disk spare = own;
+  spare.copy_files();
+  spare.plant("data/" + std::string(storage::trust_file_name), "");
+  (void)birth_after_start(spare);
+  own.overwrite("data/identity", 0, spare.contents("data/identity"));
+  EXPECT_GT(birth_after_start(own), first);
+  const auto directory = storage::DataDirectory::inspect(wire::content_format, own, test_paths);
+  ASSERT_TRUE(directory);
+  EXPECT_TRUE(directory->is_doubted_copy()) << "only a leader ends the doubt";
+}
+
 // What its later starts wrote is in the others' logs, under their counters.
 TEST(StorageDoubt, a_copy_that_was_put_back_repeats_no_start) {  // R-715, F-706
   Disk disk;

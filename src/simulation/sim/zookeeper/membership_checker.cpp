@@ -41,6 +41,15 @@ bool MembershipChecker::is_linked(NodeId id) const {
          (self_.peers().port().is_connected(id) && self_.transport().last_heard(id) && server(id).is_serving());
 }
 
+// Returns whether a member is linked, and is a voter or is to become one according to its own file.
+bool MembershipChecker::has_say_on_voters(const raft::Member& member) const {
+  if (!is_linked(member.id)) {
+    return false;
+  }
+  const formats::ServerLine* const line = node::find_line(server(member.id).peers().listed(), member.id);
+  return member.role != raft::MemberRole::learner || line == nullptr || !line->observer;
+}
+
 // Returns whether a member has reloaded its file, and this server has not read its report of that yet.
 bool MembershipChecker::has_unread_report() const {
   return std::ranges::any_of(members_before_round_, [this](const raft::Member& member) {
@@ -91,8 +100,8 @@ void MembershipChecker::after_round(const node::MembershipManager::Round& round)
 }
 
 // Checks that each removal in `change` is justified. A member must not be retired while a reachable member's
-// configuration file lists it, nor be replaced while it is connected. The check looks directly at the file that each
-// process has loaded, and not at what the leader has been told.
+// configuration file lists it, nor be replaced while it is connected. An observer's file keeps only observers. The
+// check looks directly at the file that each process has loaded, and not at what the leader has been told.
 void MembershipChecker::check_change(const MembershipChange& change) const {
   const bool is_retirement = change.kind == MembershipChange::Kind::retirement;
   for (const raft::Member& member : members_before_round_) {
@@ -101,9 +110,12 @@ void MembershipChecker::check_change(const MembershipChange& change) const {
       continue;
     }
     const auto keeps_it = [&](const raft::Member& other) {
-      return is_linked(other.id) &&
-             (is_retirement ? node::find_line(server(other.id).peers().listed(), member.id) != nullptr
-                            : other.id == member.id);
+      if (!is_linked(other.id) || !is_retirement) {
+        return is_linked(other.id) && other.id == member.id;
+      }
+      const formats::ServerLine* const line = node::find_line(server(other.id).peers().listed(), member.id);
+      return line != nullptr &&
+             (has_say_on_voters(other) || (line->observer && member.role == raft::MemberRole::learner));
     };
     if ((is_retirement ? around_.judges.checks("R-420") : around_.judges.checks("F-702")) &&
         std::ranges::any_of(members_before_round_, keeps_it)) {
@@ -118,10 +130,11 @@ void MembershipChecker::check_change(const MembershipChange& change) const {
   }
 }
 
-// a change of roles or groups must agree with the configuration file of every reachable member.
+// a change of roles or groups must agree with the configuration file of every reachable voter, and
+// with that of the member whose role changes.
 void MembershipChecker::check_role_change(const MembershipChange& change) const {
   const auto has_other_groups = [this](const raft::Member& other) {
-    return is_linked(other.id) && server(other.id).peers().listed_groups() != self_.peers().listed_groups();
+    return has_say_on_voters(other) && server(other.id).peers().listed_groups() != self_.peers().listed_groups();
   };
   if (change.kind == MembershipChange::Kind::groups && around_.judges.checks("R-425") &&
       std::ranges::any_of(members_before_round_, has_other_groups)) {
@@ -133,7 +146,7 @@ void MembershipChecker::check_role_change(const MembershipChange& change) const 
   const auto changed = std::ranges::mismatch(change.target, members_before_round_).in1;
   const bool observes = changed->role != raft::MemberRole::voter;
   const auto disputes = [&](const raft::Member& other) {
-    if (!is_linked(other.id)) {
+    if (other.id == changed->id ? !is_linked(other.id) : !has_say_on_voters(other)) {
       return false;
     }
     const formats::ServerLine* const line = node::find_line(server(other.id).peers().listed(), changed->id);

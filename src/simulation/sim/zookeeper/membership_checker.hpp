@@ -35,6 +35,7 @@ class MembershipChecker {
   void check_first_voters() const;
   [[nodiscard]] const ReplicaServer& server(NodeId id) const;
   [[nodiscard]] bool is_linked(NodeId id) const;
+  [[nodiscard]] bool has_say_on_voters(const raft::Member& member) const;
   [[nodiscard]] bool has_unread_report() const;
   [[nodiscard]] bool misdials(NodeId id) const;
   [[nodiscard]] const raft::Configuration& current() const;
