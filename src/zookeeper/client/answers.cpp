@@ -206,6 +206,7 @@ zk::Result<ServerFacts> server_facts(const Answer& answer) {
         facts.request_bytes_max = parse_number<std::size_t>(name.substr(wire::request_bytes_fact.size()));
       }
     }
+    facts.widens_counters = facts.has_wide_counters || level >= formats::self_widening_level;
     if (facts.is_quorate && level < formats::base_feature_level) {
       facts.upgrade_refusal = formats::level_refusal(
           obstacles.empty() ? "the servers raise it only once they run this release" : obstacles);

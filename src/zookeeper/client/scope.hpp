@@ -52,8 +52,9 @@ struct Synced {
 struct ServerFacts {
   bool is_quorate = false;                         // The server has Quorate's own operations.
   std::optional<std::size_t> request_bytes_max{};  // The server's jute.maxbuffer.
-  bool has_wide_counters = false;                  // Sequence counters go on beyond 31 bits (S-250).
-  bool copies_parent_acls = false;                 // A create may ask for the ACL of its parent.
+  bool has_wide_counters = false;                  // Sequence counters have no limit (S-250).
+  bool widens_counters = false;     // Sequence counters go on beyond 31 bits, to ten digits at least (S-253).
+  bool copies_parent_acls = false;  // A create may ask for the ACL of its parent.
   // Why the cluster may refuse Quorate's own writes until its upgrade is complete, or else empty (U-204).
   std::string upgrade_refusal{};
 };

@@ -96,6 +96,7 @@ Result<std::int64_t> zxid_at_time(journal::Journal& journal, const PointInTime& 
 std::uint32_t level_needed_by(const tree::Tree& tree) {
   return std::max({tree.corrections().all().empty() ? 0 : formats::corrections_level,
                    tree.switches().has_wide_counters ? formats::wide_counters_level : 0,
+                   !tree.switches().has_wide_counters && tree.has_widened_counter() ? formats::self_widening_level : 0,
                    tree.access().empty() ? 0 : formats::access_level});
 }
 

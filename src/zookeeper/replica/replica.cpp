@@ -152,7 +152,8 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
                         .opcode = submission.opcode,
                         .request = submission.request};
   const bool is_reconfig = submission.opcode == wire::Opcode::reconfig;
-  if (!node_.levels().admit(is_reconfig ? reconfig_->level_needed_by(command) : submission.level_needed)) {
+  if (!node_.levels().admit(is_reconfig ? reconfig_->level_needed_by(command) : submission.level_needed) ||
+      machine_->may_wrap_counter(command)) {
     admission_->refuse(Refusal::unsupported);
     return false;
   }

@@ -27,11 +27,11 @@ void Import::prepare(zk::Callback<void> done) {
   destination_.compare(then([this] {
     for (PlannedZnode& znode : destination_.plan().writes) {
       znode.counter = with_counters_ ? znode.counter : 0;
-      if (znode.counter > INT32_MAX && znode.counter > znode.present_counter() && !context_.facts().has_wide_counters) {
+      if (znode.counter > INT32_MAX && znode.counter > znode.present_counter() && !context_.facts().widens_counters) {
         finish(zk::error(zk::Code::bad_arguments,
                          "the sequence counter of " + std::string(znode.path) + " is " + std::to_string(znode.counter) +
-                             ", and this cluster's end at 2147483647, so nothing was written. Set "
-                             "wideSequenceCounters=true on all of its servers, which must run Quorate. "
+                             ", and this cluster's end at 2147483647, so nothing was written. They go on in a "
+                             "cluster of Quorate at feature level 14, or with wideSequenceCounters=true. "
                              "If its numbers may be used again, pass --no-counters"));
         return;
       }

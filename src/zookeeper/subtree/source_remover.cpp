@@ -212,7 +212,7 @@ zk::Result<Transaction> SourceRemover::transaction_of_batch() {
     }
     // A stat tells only the low 31 bits of the counter, which is enough to see how far it has risen.
     const std::int64_t counter = read.counter + ((history::counter_of(*pair.source) - read.counter) & INT32_MAX);
-    if (with_counters_ && counter > read.counter && (counter <= INT32_MAX || context_.facts().has_wide_counters)) {
+    if (with_counters_ && counter > read.counter && (counter <= INT32_MAX || context_.facts().widens_counters)) {
       transaction.operations.push_back(zk::Op::raise_counter(copy, counter));
     }
     transaction.operations.push_back(zk::Op::remove(read.path, read.stat.version));

@@ -221,22 +221,36 @@ std::size_t Tree::expirable_count() const {
   return state_->expirable.count;
 }
 
+SequenceRange Tree::sequence_range() const {
+  return state_->sequence_range();
+}
+
+bool Tree::has_widened_counter() const {
+  return std::ranges::any_of(state_->znodes.high_counters(), [this](const auto& each) {
+    return state_->znodes.find_extra(each.second)->create_counter > INT32_MAX;
+  });
+}
+
 std::size_t Tree::high_counter_count() const {
   const ZnodeStore::HighCounters& all = state_->znodes.high_counters();
-  if (!state_->switches.has_wide_counters) {
+  const SequenceRange range = sequence_range();
+  if (range == SequenceRange::narrow) {
     return all.size();
   }
-  return static_cast<std::size_t>(
-      std::distance(all.begin(), all.upper_bound({HighCounter::wide_warning_from, no_slot})));
+  return static_cast<std::size_t>(std::ranges::count_if(
+      all, [range](const auto& each) { return HighCounter::stage_of(each.first, range) != HighCounter::Stage::low; }));
 }
 
 std::vector<HighCounter> Tree::high_counters(CredentialsView credentials) const {
   const TreeState& state = *state_;
-  const bool is_wide = state.switches.has_wide_counters;
+  const SequenceRange range = sequence_range();
   std::vector<HighCounter> highest;
   for (const auto& [creates, slot] : state.znodes.high_counters()) {
-    if (highest.size() == HighCounter::listed_max || (is_wide && creates < HighCounter::wide_warning_from)) {
+    if (highest.size() == HighCounter::listed_max) {
       break;
+    }
+    if (HighCounter::stage_of(creates, range) == HighCounter::Stage::low) {
+      continue;
     }
     if (is_ephemeral_owner(state.owner_of(slot))) {
       continue;  // Only imported ephemerals have counters. After the session ends, their parent may be gone.
@@ -246,7 +260,7 @@ std::vector<HighCounter> Tree::high_counters(CredentialsView credentials) const 
       at = state.znodes.at(at).parent;
       is_visible = allows(state.znodes.at(at).acl, permission::read, credentials);
     }
-    highest.push_back({.path = state.path_of(slot), .creates = creates, .is_visible = is_visible, .is_wide = is_wide});
+    highest.push_back({.path = state.path_of(slot), .creates = creates, .is_visible = is_visible, .range = range});
   }
   return highest;
 }

@@ -62,6 +62,7 @@ struct NewZnode {
   Zxid zxid{};
   WallTime time{};
   const Stat* imported = nullptr;  // See Create::imported.
+  bool is_sequential = false;
 };
 
 // Increments a version. It skips -1, which means "any version" in requests (protocol 4.4).
@@ -189,12 +190,22 @@ struct TreeState {
   void log_data(SlotNumber slot);
   void replace_acl(const Located& znode, AclId acl);
   void set_counter(const Located& znode, std::int64_t counter);
-  // Returns the number of the next sequential child. A counter that had wrapped before counters became wide goes on as
-  // if it had not (S-250).
-  [[nodiscard]] std::int64_t next_number(const Extra& extra) const {
+  [[nodiscard]] SequenceRange sequence_range() const {
+    return switches.has_wide_counters ? SequenceRange::unlimited
+           : widens_counters          ? SequenceRange::ten_digits
+                                      : SequenceRange::narrow;
+  }
+  // Returns the counter as the history and dumps get it. One that had wrapped before all counters became wide goes on
+  // as if it had not (S-250).
+  [[nodiscard]] std::int64_t shown_counter(const Extra& extra) const {
     return switches.has_wide_counters ? static_cast<std::int64_t>(creates_of(extra.create_counter))
                                       : extra.create_counter;
   }
+  // Returns the number of the next sequential child. It is negative only in SequenceRange::narrow.
+  [[nodiscard]] std::int64_t next_number(const Extra& extra) const {
+    return widens_counters ? static_cast<std::int64_t>(creates_of(extra.create_counter)) : shown_counter(extra);
+  }
+  [[nodiscard]] std::int64_t counter_after_create(std::int64_t counter, bool is_sequential) const;
   [[nodiscard]] ZnodeState state_of(SlotNumber slot) const;
 
   void count_below(SlotNumber parent, std::int32_t znodes_more, std::int64_t bytes_more);
@@ -298,6 +309,7 @@ struct TreeState {
   SlotNumber root = no_slot;
   std::uint64_t root_path_key = 0;
   Switches switches;
+  bool widens_counters = false;  // See Tree::enable_self_widening().
   Zxid last_zxid{};
   TreeTime time;
 

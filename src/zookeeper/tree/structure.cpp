@@ -29,6 +29,18 @@ std::int32_t next_version(std::int32_t version) {
   return next == -1 ? 0 : next;
 }
 
+// S-253: a sequential create at the end of 31 bits widens the counter, and it then stays wide. Other creates let a
+// narrow counter turn negative, so that a znode without sequential children can still be exported to ZooKeeper. They
+// widen it only where it would come back to 0.
+std::int64_t TreeState::counter_after_create(std::int64_t counter, bool is_sequential) const {
+  if (counter >= 0 && counter < INT32_MAX) [[likely]] {
+    return counter + 1;
+  }
+  const auto creates = static_cast<std::int64_t>(creates_of(counter) + 1);
+  const bool widens = widens_counters && (is_sequential || counter > INT32_MAX || counter == -1);
+  return widens || switches.has_wide_counters ? creates : wrapped(creates);
+}
+
 Stat TreeState::stat_of(SlotNumber slot) const {
   const Znode& znode = znodes.at(slot);
   const Extra* extra = znodes.find_extra(slot);
@@ -63,7 +75,7 @@ ZnodeState TreeState::state_of(SlotNumber slot) const {
     return state;
   }
   state.aversion = extra->aversion;
-  state.counter = next_number(*extra);
+  state.counter = shown_counter(*extra);
   if (extra->owner == container_owner) {
     state.kind = ZnodeKind::container;
   } else if (extra->owner != 0) {
@@ -271,8 +283,7 @@ SlotNumber TreeState::insert(const NewZnode& fresh) {
                         .zxid = family.pzxid,
                         .counter = family.create_counter});
   }
-  const auto creates = static_cast<std::int64_t>(creates_of(family.create_counter) + 1);
-  znodes.set_counter(fresh.parent.slot, family, switches.has_wide_counters ? creates : wrapped(creates));
+  znodes.set_counter(fresh.parent.slot, family, counter_after_create(family.create_counter, fresh.is_sequential));
   family.pzxid = fresh.zxid;
   link(slot, fresh.key, fresh.parent.slot);
   znode_digest += stat_term_of(fresh.parent.slot, fresh.parent.key) + terms_of(slot, fresh.key);

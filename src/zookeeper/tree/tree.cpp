@@ -54,9 +54,8 @@ void overwrite_znode(TreeState& state, const Located& znode, const ZnodeState& w
     }
   }
   extra.aversion = wanted.aversion;
-  // A backup may be older than the widening of the counters that its journal shows.
-  state.switches.has_wide_counters = state.switches.has_wide_counters || wanted.counter > INT32_MAX;
-  state.znodes.set_counter(znode.slot, extra, std::max(state.next_number(extra), wanted.counter));
+  state.znodes.set_counter(znode.slot, extra,
+                           std::ranges::max(state.shown_counter(extra), wanted.counter, {}, creates_of));
   extra.pzxid = std::max(extra.pzxid, wanted.czxid);
   Znode& header = state.znodes.at(znode.slot);
   header.czxid = wanted.czxid;
@@ -211,6 +210,10 @@ void Tree::set_switches(const Switches& switches) {
   const Switches before = std::exchange(state_->switches, switches);
   state_->switches.has_ff_sessions = before.has_ff_sessions;
   state_->switches.has_wide_counters = before.has_wide_counters || switches.has_wide_counters;
+}
+
+void Tree::enable_self_widening() {
+  state_->widens_counters = true;
 }
 
 bool Tree::correct_time(WallTime wanted, WallTime since) {

@@ -188,6 +188,12 @@ class Tree {
   // Replicated state other than the znodes.
   [[nodiscard]] const Switches& switches() const;
   void set_switches(const Switches& switches);
+  // From now on, a sequential create widens its parent's counter at the end of 31 bits (S-253). This follows from the
+  // feature level, so snapshots do not store it.
+  void enable_self_widening();
+  [[nodiscard]] SequenceRange sequence_range() const;
+  // Whether some znode's counter is stored with more than 31 bits.
+  [[nodiscard]] bool has_widened_counter() const;
   [[nodiscard]] Zxid last_zxid() const;      // The last applied entry's zxid, even if it failed.
   [[nodiscard]] WallTime last_time() const;  // The last applied entry's log time.
   [[nodiscard]] WallTime last_cluster_time() const { return WallTime{raw(last_time()) - corrections().shift_ms()}; }

@@ -281,6 +281,46 @@ TEST_F(TreeTest, null_data_stays_null_and_empty_data_empty) {  // Protocol 3.1, 
   EXPECT_TRUE(is_null(tree.find("/n")->data));
 }
 
+TEST_F(TreeTest, a_sequential_create_widens_only_its_own_counter) {  // S-253
+  tree.enable_self_widening();
+  for (const std::string_view path : {"/lock", "/plain"}) {
+    ASSERT_EQ(create(path).status, Status::ok);
+    ASSERT_EQ(tree.raise_counter(context(), {.path = path, .counter = INT32_MAX}).status, Status::ok);
+  }
+  ASSERT_EQ(create("/plain/a").status, Status::ok);
+  EXPECT_FALSE(tree.has_widened_counter());
+  EXPECT_EQ(create("/lock/n", CreateMode::ephemeral_sequential).path, "/lock/n2147483647");
+  EXPECT_TRUE(tree.has_widened_counter());
+  ASSERT_EQ(create("/lock/a").status, Status::ok);
+  EXPECT_EQ(tree.state_of("/lock")->counter, 2'147'483'649);
+  EXPECT_EQ(create("/lock/n", CreateMode::ephemeral_sequential).path, "/lock/n2147483649");
+  EXPECT_EQ(tree.high_counter_count(), 0U);
+  EXPECT_EQ(tree.state_of("/plain")->counter, INT32_MIN);
+  EXPECT_EQ(create("/plain/n", CreateMode::persistent_sequential).path, "/plain/n2147483648");
+}
+
+TEST_F(TreeTest, plain_creates_never_bring_a_counter_back_to_zero) {  // S-253
+  ASSERT_EQ(create("/s").status, Status::ok);
+  ASSERT_EQ(create("/s/first").status, Status::ok);
+  move_create_counter("s", -1);
+  tree.enable_self_widening();
+  ASSERT_EQ(create("/s/plain").status, Status::ok);
+  EXPECT_EQ(create("/s/n", CreateMode::persistent_sequential).path, "/s/n4294967296");
+}
+
+TEST_F(TreeTest, sequence_numbers_get_an_eleventh_digit_only_on_request) {  // S-253, S-250
+  tree.enable_self_widening();
+  ASSERT_EQ(create("/s").status, Status::ok);
+  ASSERT_EQ(tree.raise_counter(context(), {.path = "/s", .counter = 9'999'999'999}).status, Status::ok);
+  EXPECT_EQ(create("/s/n", CreateMode::persistent_sequential).path, "/s/n9999999999");
+  EXPECT_EQ(create("/s/n", CreateMode::persistent_sequential).status, Status::system_error);
+  EXPECT_EQ(tree.high_counters().at(0).stage(), HighCounter::Stage::passed);
+  EXPECT_EQ(create("/s/plain").status, Status::ok);
+  tree.set_switches({.has_wide_counters = true});
+  EXPECT_EQ(create("/s/n", CreateMode::persistent_sequential).path, "/s/n10000000001");
+}
+
+// Entries below formats::self_widening_level keep this meaning.
 TEST_F(TreeTest, sequence_numbers_count_every_creation_and_wrap_to_negative) {  // Protocol 4.3, I-304.
   ASSERT_EQ(create("/s").status, Status::ok);
   EXPECT_EQ(create("/s/n", CreateMode::persistent_sequential).path, "/s/n0000000000");

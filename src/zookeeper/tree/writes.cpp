@@ -185,7 +185,13 @@ AclId TreeState::take_acl(bool open) {
   result_path += operation.path;
   const Extra* family = znodes.find_extra(parent.slot);
   if (is_sequential(operation.mode)) {
-    append_sequence(result_path, family == nullptr ? 0 : next_number(*family));
+    const std::int64_t number = family == nullptr ? 0 : next_number(*family);
+    // A name with an eleventh digit would sort before its predecessors as text (S-253).
+    if (std::cmp_greater_equal(number, HighCounter::eleven_digits_from) &&
+        sequence_range() == SequenceRange::ten_digits) {
+      return refused(Status::system_error);
+    }
+    append_sequence(result_path, number);
     if (!access.permits(context.credentials, result_path, Right::write)) {
       return refused(Status::no_auth);
     }
@@ -216,7 +222,8 @@ AclId TreeState::take_acl(bool open) {
                                   .owner = owner_for(operation, context.session),
                                   .zxid = context.zxid,
                                   .time = context.time,
-                                  .imported = operation.imported});
+                                  .imported = operation.imported,
+                                  .is_sequential = is_sequential(operation.mode)});
   const Stat stat = stat_of(slot);
   if (context.changes != nullptr) {
     report(context, slot,
@@ -381,7 +388,7 @@ OperationResult TreeState::raise_counter(const ApplyContext& context, const Rais
   if (sessions.find(context.session) == nullptr) {
     return refused(Status::session_expired);
   }
-  const std::int64_t counter_max = switches.has_wide_counters ? RaiseCounter::wide_max : INT32_MAX;
+  const std::int64_t counter_max = sequence_range() == SequenceRange::narrow ? INT32_MAX : RaiseCounter::wide_max;
   if (!is_valid_path(operation.path) || operation.counter < 0 || operation.counter > counter_max) {
     return refused(Status::bad_arguments);
   }
@@ -399,8 +406,7 @@ OperationResult TreeState::raise_counter(const ApplyContext& context, const Rais
   if (present.kind == ZnodeKind::ephemeral) {
     return refused(Status::no_children_for_ephemerals);
   }
-  // A negative counter has wrapped, so it is already past any requested value.
-  if (present.counter < 0 || present.counter >= operation.counter) {
+  if (creates_of(present.counter) >= creates_of(operation.counter)) {
     return no_op();
   }
   report(context, znode.slot, {.type = ChangeType::counter, .path = operation.path, .number = operation.counter});

@@ -17,18 +17,16 @@ namespace quorate::cli::znodes {
 namespace {
 
 // Returns the sequence counter to store in the dump (KE-801). If the server gives no exact counters, cversion serves as
-// an upper bound. A high bound gets a warning, because it uses up much of the counter's 31 bits.
+// an upper bound. A high bound gets a warning, because the counter may have passed the 32 bits of cversion.
 std::int64_t counter_to_dump(const Visited& node, const SourceServer& server) {
   if (server.has_exact_counters) {
     return node.counter();
   }
   const auto bound = static_cast<std::uint32_t>(node.stat.cversion);
   if (bound >= 1U << 30U) {
-    report(
-        "dump",
-        fmt::format(
-            "warning: the sequence counter of {} may be {}, and Quorate's end at {} without wideSequenceCounters. {}",
-            excerpt(node.path), bound, INT32_MAX, dump::exact_counter_advice));
+    report("dump",
+           fmt::format("warning: the sequence counter of {} may be as high as {}, which is only an estimate. {}",
+                       excerpt(node.path), bound, dump::exact_counter_advice));
   }
   return bound;
 }

@@ -29,7 +29,7 @@ std::optional<EventLine> CounterLines::next(std::span<const tree::HighCounter> h
     if (last.stage != counter.stage() || now >= after_ms(last.at, counter_reminder_ms)) {
       last = {.stage = counter.stage(), .at = now};
       const tree::HighCounter shown{
-          .path = counter.path, .creates = counter.creates, .is_visible = true, .is_wide = counter.is_wide};
+          .path = counter.path, .creates = counter.creates, .is_visible = true, .range = counter.range};
       return EventLine{.level = LogLevel::warning,
                        .text = admin::counter_problem(shown, count) + " " + admin::counter_remedy(shown)};
     }

@@ -20,7 +20,7 @@ TEST(counter_lines, a_counter_is_named_when_it_is_seen_when_it_gets_worse_and_on
   highest[0].creates += 1000;
   EXPECT_EQ(line_after(1), "");
   highest[0].creates = tree::HighCounter::wrapped_from;
-  EXPECT_TRUE(line_after(1).contains("/locks has wrapped"));
+  EXPECT_TRUE(line_after(1).contains("/locks has reached its end"));
   highest.pop_back();
   EXPECT_TRUE(line_after(1).contains("/queue is no longer"));
   EXPECT_EQ(line_after(3000), "");

@@ -86,6 +86,7 @@ const Written& Chronicle::committed(const raft::Entry& entry) {
   ensure(raw(entry.index) == written_.size(), "the log is read in order");
   context_.zxid = Zxid{static_cast<std::int64_t>(raw(entry.index))};
   context_.time = entry.time;
+  tree_.widens_counters = level_ >= formats::self_widening_level;
   Written& written = written_.emplace_back();
   if (entry.kind == raft::EntryKind::noop) {
     const bool is_wide = tree_.switches.has_wide_counters;

@@ -5,21 +5,49 @@
 namespace quorate::admin {
 namespace {
 
+bool is_about_to_widen(const tree::HighCounter& counter) {
+  return counter.range == tree::SequenceRange::ten_digits && counter.creates < tree::HighCounter::wrapped_from;
+}
+
 std::string counter_state(const tree::HighCounter& counter) {
-  if (counter.is_wide) {
+  if (counter.range == tree::SequenceRange::unlimited) {
     return fmt::format(
         "is at {}. From {} on its numbers have eleven digits, which clients that sort names as text, such as kazoo and "
         "Curator, do not expect. Their locks and elections there can then have two holders.",
         counter.creates, tree::HighCounter::eleven_digits_from);
   }
-  if (counter.stage() == tree::HighCounter::Stage::passed) {
-    return "has wrapped, so new sequential children get negative numbers. Locks, elections and queues there can have "
-           "two holders or a wrong order.";
+  if (is_about_to_widen(counter)) {
+    return fmt::format(
+        "is at {}, and its numbers will go on beyond {}. Solr, Hive's locks, Mesos and ZooKeeper's own lock recipe "
+        "parse only 32 bits and then fail, and so does an export to ZooKeeper.",
+        counter.creates, tree::HighCounter::wrapped_from - 1);
   }
-  return fmt::format(
-      "is at {} and wraps after {}. From then on, locks, elections and queues there can have two holders or a wrong "
-      "order.",
-      counter.creates, tree::HighCounter::wrapped_from - 1);
+  const bool is_narrow = counter.range == tree::SequenceRange::narrow;
+  const char* const why = is_narrow ? "the cluster's feature level is too low for numbers beyond 31 bits"
+                                    : "numbers with eleven digits would sort before the earlier ones";
+  if (counter.stage() == tree::HighCounter::Stage::passed) {
+    return fmt::format("has reached its end. Sequential creates there are refused, because {}.", why);
+  }
+  return fmt::format("is at {}. From {} on, sequential creates there are refused, because {}.", counter.creates,
+                     is_narrow ? tree::HighCounter::narrow_refused_from : tree::HighCounter::eleven_digits_from, why);
+}
+
+// Says how the numbers can go on without a reset, if they can.
+const char* counter_continuation(const tree::HighCounter& counter) {
+  if (counter.range == tree::SequenceRange::narrow) {
+    return "The numbers go on at feature level 14: run all members on this release, without maxFeatureLevel. To keep "
+           "level 13, set wideSequenceCounters=true on all servers and restart them one at a time. Solr, Hive's locks, "
+           "Mesos and ZooKeeper's own lock recipe parse only 32 bits, and need a counter that starts again. ";
+  }
+  if (is_about_to_widen(counter)) {
+    return "kazoo, Curator and ClickHouse need nothing, and this warning ends once the counter has passed that number. "
+           "The "
+           "others need a counter that starts again. ";
+  }
+  return counter.range == tree::SequenceRange::ten_digits
+             ? "If its clients compare the numbers by value, as ClickHouse does, set wideSequenceCounters=true on all "
+               "servers and restart them one at a time. kazoo and Curator need a counter that starts again. "
+             : "";
 }
 
 }  // namespace
@@ -36,12 +64,7 @@ std::string counter_remedy(const tree::HighCounter& counter) {
   if (!counter.is_visible) {
     return "Log in as the super user, or read the server's log, to see its path and the remedy.";
   }
-  const std::string widening = counter.is_wide
-                                   ? ""
-                                   : "Set wideSequenceCounters=true on all servers and restart them one at a time, so "
-                                     "that the numbers go on. That cannot be taken back, and rules out a downgrade. It "
-                                     "suits kazoo, Curator and ClickHouse. Solr, Hive's locks, Mesos and ZooKeeper's "
-                                     "own lock recipe parse only 32 bits, and need a counter that starts again. ";
+  const std::string widening = counter_continuation(counter);
   if (counter.path == "/") {
     return widening +
            "The root cannot be created again, so make the applications keep their sequential znodes below another "

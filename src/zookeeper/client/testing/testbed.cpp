@@ -321,7 +321,7 @@ struct Testbed::World {
       : seed(its_seed),
         server({.front = front_config(has_history),
                 .switches = {.extended_types = true},
-                .feature_level = pinned_level == 0 ? formats::base_feature_level : formats::first_feature_level,
+                .feature_level = pinned_level == 0 ? formats::release_feature_level : formats::first_feature_level,
                 .pinned_level = pinned_level}),
         recorder({}, server.replica.zxid_of(server.replica.applied()), server.wall, std::nullopt) {
     if (has_history) {

@@ -114,7 +114,7 @@ class MemoryHost final : public Host, public MainLoop {
     done(std::move(page));
   }
 
-  replica::testing::Server server{{.feature_level = formats::guarded_acl_level}};
+  replica::testing::Server server{{.feature_level = formats::release_feature_level}};
   bool enforces_login = false;
   std::int64_t step_ms = 2;
   std::string sent;  // All that the links have sent to the server.

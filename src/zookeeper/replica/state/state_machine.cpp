@@ -38,6 +38,16 @@ void drop_any_sasl_user_permit(wire::Command& command, std::vector<tree::Identit
   }
 }
 
+// Whether the create is sequential, and its parent's counter is near the end of 31 bits or past it.
+bool takes_a_last_number(const tree::Tree& tree, const tree::Create& create) {
+  const std::size_t slash = create.path.rfind('/');
+  if (!tree::is_sequential(create.mode) || slash == std::string_view::npos) {
+    return false;
+  }
+  const auto parent = tree.state_of(create.path.substr(0, std::max<std::size_t>(slash, 1)));
+  return parent && tree::creates_of(parent->counter) >= tree::HighCounter::narrow_refused_from;
+}
+
 tree::ChangeCause cause_of(const wire::Command& command) {
   if (command.kind == wire::CommandKind::client_request) {
     return command.opcode == wire::Opcode::close_session ? tree::ChangeCause::session_closed
@@ -76,6 +86,33 @@ void StateMachine::load(const formats::SnapshotHeader& header) {
   ensure(extensions.has_value(), "a snapshot's header has been checked (R-121)");
   copy_.load(extensions->migration);
   erasure_ = extensions->erasure;
+  follow_level(std::max(header.feature_level, state_.feature_level()));
+}
+
+[[gnu::noinline]] void StateMachine::follow_level(std::uint32_t level) {
+  widens_counters_ = widens_counters_ || level >= formats::self_widening_level;
+  if (widens_counters_) {
+    tree_.enable_self_widening();
+  }
+}
+
+bool StateMachine::may_wrap_counter(const wire::Command& command) const {
+  if (widens_counters_ || command.kind != wire::CommandKind::client_request ||
+      tree_.sequence_range() != tree::SequenceRange::narrow || tree_.high_counter_count() == 0) {
+    return false;
+  }
+  wire::DecodeScratch scratch;
+  wire::Request request;
+  if (wire::decode_request(command.opcode, command.request, scratch, request, wire::Dialect::keeper) !=
+      tree::Status::ok) {
+    return false;
+  }
+  const auto may_wrap = [this](const auto& operation) {
+    const auto* const create = std::get_if<tree::Create>(&operation);
+    return create != nullptr && takes_a_last_number(tree_, *create);
+  };
+  const auto* const multi = std::get_if<wire::MultiRequest>(&request);
+  return multi != nullptr ? std::ranges::any_of(multi->operations, may_wrap) : may_wrap(request);
 }
 
 void StateMachine::complete_header(formats::SnapshotHeader& header) const {
@@ -105,6 +142,7 @@ void StateMachine::abandon_snapshot() {
 tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
   lookahead_.clear();
   tree::Tree replaced = std::exchange(tree_, std::move(replacement));
+  follow_level(state_.feature_level());
   for (tree::WatchTable* watches : watch_tables_) {
     replaced.detach(*watches);
     tree_.attach(*watches);
@@ -122,6 +160,7 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
   context_.hint = nullptr;
   if (migration().is_mirroring()) [[unlikely]] {
     apply_while_mirroring(committed);
+    follow_level(state_.feature_level());
     return outcome_;
   }
   if (entry.kind == raft::EntryKind::noop) {
@@ -213,6 +252,7 @@ void StateMachine::end_mirroring(Zxid zxid) {
     replace_tree(tree::Tree(start->hash_secret));
   }
   tree_.set_switches(start->switches);
+  follow_level(state_.feature_level());
 }
 
 // Raft uses a configuration as soon as it is appended, but clients see it in /zookeeper/config only once it is
@@ -297,6 +337,7 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
     case wire::CommandKind::widen_counters:
       return widen_counters();
     case wire::CommandKind::raise_level:
+      follow_level(state_.feature_level());
       return Outcome::Kind::feature_level;
   }
   return Outcome::Kind::none;

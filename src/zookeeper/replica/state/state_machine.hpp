@@ -102,6 +102,9 @@ class StateMachine {
   [[nodiscard]] bool is_intact() const { return tree_.is_intact() && (!snapshot_tree_ || snapshot_tree_->is_intact()); }
   // Validates a reconfig against the current state as at this feature level, and changes nothing.
   [[nodiscard]] Reconfiguration check_reconfig(const wire::Command& command, std::uint32_t level) const;
+  // Whether the command could give a sequential znode a negative number. It must then stay out of the log, because
+  // every release applies it that way at the present feature level (S-254).
+  [[nodiscard]] bool may_wrap_counter(const wire::Command& command) const;
 
   // The tree keeps its address for the life of this object.
   [[nodiscard]] tree::Tree& tree() { return tree_; }
@@ -116,6 +119,8 @@ class StateMachine {
 
  private:
   void load(const formats::SnapshotHeader& header);
+  // Gives the tree the behaviour of this feature level. Call it when the level may have risen, or the tree is new.
+  void follow_level(std::uint32_t level);
   tree::Tree replace_tree(tree::Tree&& replacement);
   void start_term(const raft::Entry& entry);
   void apply_configuration();
@@ -157,6 +162,7 @@ class StateMachine {
   tree::ApplyContext context_;
   std::vector<tree::Identity> identities_;
   wire::DecodeScratch decode_scratch_;
+  bool widens_counters_ = false;  // The feature level has reached formats::self_widening_level.
 };
 
 }  // namespace quorate::replica

@@ -132,7 +132,7 @@ struct ServerOptions {
   std::int64_t container_check_ms = 60000;
   bool disk_is_slow = false;  // Nothing is durable before finish_disk().
   std::uint64_t start = 1;
-  std::uint32_t feature_level = formats::base_feature_level;
+  std::uint32_t feature_level = formats::release_feature_level;
   std::uint32_t pinned_level = 0;
   std::vector<raft::Entry> log{};
   raft::HardState hard_state{};

@@ -18,7 +18,7 @@ struct WritePath final : node::Application {
   explicit WritePath(std::uint64_t servers = 1)
       : node(*this, wire::content_format, {.raft = {.self = NodeId{1}}, .stream = first_stream},
              {.log = {.hard_state = {}, .snapshot = {}, .configuration = voters(servers), .entries = {}},
-              .header = {.feature_level = formats::base_feature_level}},
+              .header = {.feature_level = formats::release_feature_level}},
              Blob::adopt(term_start_bytes()), Prng(1)) {
     advance_ms(1000);
     commit();

@@ -63,8 +63,27 @@ class OldCluster : public ::testing::Test {
 TEST(NewServer, applies_its_first_write_at_the_highest_level) {
   Server server({.feature_level = formats::first_feature_level});
   const Client client = Client::with_session(server);
-  EXPECT_EQ(server.replica.node().state().feature_level(), formats::base_feature_level);
+  EXPECT_EQ(server.replica.node().state().feature_level(), formats::release_feature_level);
   EXPECT_EQ(server.replica.applied(), Index{3}) << "a no-op, one raise, and the session";
+}
+
+TEST(PinnedServer, refuses_only_the_sequential_creates_that_could_wrap) {  // S-254
+  Server server({.feature_level = formats::base_feature_level, .pinned_level = formats::base_feature_level});
+  Client client = Client::with_session(server);
+  const auto create = [&client](std::string_view path, std::int32_t flags) {
+    Body body;
+    body.text(path).text("").number(1).number(31).text("world").text("anyone").number(flags);
+    return client.call(wire::Opcode::create, body.bytes).error;
+  };
+  constexpr std::int32_t sequential = 2;
+  constexpr auto last = static_cast<std::int32_t>(tree::HighCounter::narrow_refused_from - 1);
+  ASSERT_EQ(create("/a", 0), 0);
+  ASSERT_EQ(client.call(wire::Opcode::raise_counter, Body().text("/a").number(last).bytes).error, 0);
+  EXPECT_EQ(create("/a/n", sequential), 0);
+  EXPECT_EQ(create("/a/n", sequential), -6);
+  EXPECT_EQ(create("/a/plain", 0), 0);
+  EXPECT_EQ(create("/a/plain/n", sequential), 0);
+  EXPECT_EQ(create("/a", sequential), 0);
 }
 
 TEST_F(OldCluster, rises_for_good_although_a_member_stays_down_and_has_never_reported) {
@@ -119,7 +138,7 @@ TEST_F(OldCluster, orders_a_request_after_the_raise_once_nobody_is_in_the_way) {
   ASSERT_EQ(level_at(follower), first);
   post_raise_counter(client);
   EXPECT_EQ(error_of_reply(client), 0);
-  EXPECT_EQ(levels(follower).obstacle(), "");
+  EXPECT_EQ(cluster.replica(follower).level_obstacle_for(wire::CommandKind::erase_history), "");
 }
 
 TEST_F(OldCluster, keeps_the_raise_ahead_of_a_request_through_a_change_of_leader) {
@@ -159,7 +178,6 @@ TEST_F(OldCluster, has_its_leader_abandon_a_raise_by_a_follower_that_has_missed_
   EXPECT_LE(attempts, 8U);
 }
 
-// This binary cannot apply a higher level, so the cluster does not run while one is reachable.
 TEST_F(OldCluster, trusts_no_memory_for_a_level_above_the_base) {
   const unsigned leader = upgrade_without_third(heard(3, base + 1, 0));
   cluster.run_ms(200);

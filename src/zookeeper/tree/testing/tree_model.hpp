@@ -49,6 +49,7 @@ class TreeModel {
   std::map<std::string, ModelZnode, std::less<>> znodes;
   std::map<std::int64_t, ModelSession> sessions;
   Switches switches;
+  bool widens_counters = false;  // S-253
   std::set<ModelWatch> watches;
   std::map<std::uint32_t, ModelAcl> credentials;  // By watcher; permissions unused.
   std::vector<ModelEvent> events;
@@ -271,7 +272,11 @@ class TreeModel {
     }
     if (is_sequential(operation.mode)) {
       char suffix[24];
-      std::snprintf(suffix, sizeof suffix, "%010lld", static_cast<long long>(parent_znode->creates));
+      const std::int64_t number = widens_counters ? unwrapped(parent_znode->creates) : parent_znode->creates;
+      if (number > 9'999'999'999 && !switches.has_wide_counters) {
+        return {.status = Status::system_error};
+      }
+      std::snprintf(suffix, sizeof suffix, "%010lld", static_cast<long long>(number));
       path += suffix;
     }
     if (!is_valid_path(path)) {
@@ -287,6 +292,10 @@ class TreeModel {
       return {.status = Status::quota_exceeded};
     }
     return created(context, operation, path, model_acl(entries));
+  }
+
+  static std::int64_t unwrapped(std::int64_t creates) {
+    return creates < 0 ? creates + (std::int64_t{1} << 32) : creates;
   }
 
   ModelResult created(const ApplyContext& context, const Create& operation, const std::string& path, ModelAcl acl) {
@@ -310,7 +319,11 @@ class TreeModel {
       fresh.owner_or_ttl = operation.ttl;
     }
     ModelZnode& above = znodes.at(parent(path));
-    above.creates = above.creates == INT32_MAX && !switches.has_wide_counters ? INT32_MIN : above.creates + 1;
+    if (widens_counters && (is_sequential(operation.mode) || above.creates == -1)) {
+      above.creates = unwrapped(above.creates) + 1;
+    } else {
+      above.creates = above.creates == INT32_MAX && !switches.has_wide_counters ? INT32_MIN : above.creates + 1;
+    }
     above.pzxid = context.zxid;
     znodes[path] = fresh;
     note(ChangeType::created, path);
@@ -468,7 +481,7 @@ class TreeModel {
       return {.status = Status::session_expired};
     }
     if (!is_valid_path(operation.path) || operation.counter < 0 ||
-        (operation.counter > INT32_MAX && !switches.has_wide_counters)) {
+        (operation.counter > INT32_MAX && !switches.has_wide_counters && !widens_counters)) {
       return {.status = Status::bad_arguments};
     }
     if (znode == nullptr || !allowed(znode->acl, 16, context.credentials)) {
@@ -477,7 +490,7 @@ class TreeModel {
     if (znode->kind == ModelZnode::Kind::ephemeral) {
       return {.status = Status::no_children_for_ephemerals};
     }
-    if (znode->creates < operation.counter) {
+    if (unwrapped(znode->creates) < operation.counter) {
       znodes.at(std::string(operation.path)).creates = operation.counter;
       note(ChangeType::counter, std::string(operation.path));
     }

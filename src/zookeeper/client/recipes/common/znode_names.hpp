@@ -40,6 +40,12 @@ struct SequenceLimits {
 // a longer number, or sort it first.
 inline constexpr SequenceLimits wide_lock_limits{.renew_at = 9'000'000'000, .refuse_at = 9'999'000'000};
 
+// Returns a lock's limits on a cluster whose counters go on beyond 31 bits. Unless the operator has made all counters
+// wide, the lock is still reset early, which suits clients that parse only 32 bits and an export to ZooKeeper.
+constexpr SequenceLimits widened_lock_limits(bool has_wide_counters) {
+  return has_wide_counters ? wide_lock_limits : SequenceLimits{.refuse_at = wide_lock_limits.refuse_at};
+}
+
 // The name of a queue's item is `entry-`, a priority of three digits, `-` and a sequence number of at least ten digits.
 inline constexpr std::size_t item_prefix_bytes = 10;
 // Returns that number, or nothing for any other name.

@@ -282,7 +282,7 @@ void Ticket::examine(std::vector<std::string> names) {
   }
   if (limits_.depend_on_width(number) && !std::exchange(has_asked_width_, true)) {
     calls().server_facts([this](const zk::Result<ServerFacts>& facts) {
-      limits_ = facts && facts->has_wide_counters ? wide_lock_limits : limits_;
+      limits_ = facts && facts->widens_counters ? widened_lock_limits(facts->has_wide_counters) : limits_;
       look();
     });
     return;

@@ -99,12 +99,12 @@ void QueueProducer::check_counter(Scope& scope, zk::Callback<bool> done) const {
         if (!found || !*found) {
           done(found ? zk::Result<bool>(false) : std::unexpected(found.error()));
         } else if (!limits_.depend_on_width(creates_below(**found))) {
-          check_narrow_counter(scope, **found, std::move(done));
+          check_limited_counter(scope, **found, /*widens=*/false, std::move(done));
         } else {
           Retrier(scope).server_facts(
               [this, &scope, parent = **found, done = std::move(done)](const zk::Result<ServerFacts>& facts) mutable {
                 if (facts && !facts->has_wide_counters) {
-                  check_narrow_counter(scope, parent, std::move(done));
+                  check_limited_counter(scope, parent, facts->widens_counters, std::move(done));
                 } else {
                   done(facts ? zk::Result<bool>(true) : std::unexpected(facts.error()));
                 }
@@ -113,9 +113,13 @@ void QueueProducer::check_counter(Scope& scope, zk::Callback<bool> done) const {
       });
 }
 
-void QueueProducer::check_narrow_counter(Scope& scope, const zk::Stat& parent, zk::Callback<bool> done) const {
-  const zk::Result<bool> as_it_is =
-      creates_below(parent) < limits_.refuse_at ? zk::Result<bool>(true) : std::unexpected(sequence_used_up(entries_));
+// A Stat shows only 31 bits of the counter. So if the cluster `widens` it, the refusal at its end is left to the server
+// (S-253). The last numbers of ten digits look high in 31 bits too, so an empty queue is reset there.
+void QueueProducer::check_limited_counter(Scope& scope, const zk::Stat& parent, bool widens,
+                                          zk::Callback<bool> done) const {
+  const zk::Result<bool> as_it_is = widens || creates_below(parent) < limits_.refuse_at
+                                        ? zk::Result<bool>(true)
+                                        : std::unexpected(sequence_used_up(entries_));
   if (creates_below(parent) < limits_.renew_at || parent.num_children > 0) {
     done(as_it_is);
     return;

@@ -28,7 +28,7 @@ class QueueProducer {
   [[nodiscard]] zk::Result<zk::Op> create_of(Scope& scope, std::string data, std::uint32_t priority) const;
   // `done` is told whether the items' parent exists.
   void check_counter(Scope& scope, zk::Callback<bool> done) const;
-  void check_narrow_counter(Scope& scope, const zk::Stat& parent, zk::Callback<bool> done) const;
+  void check_limited_counter(Scope& scope, const zk::Stat& parent, bool widens, zk::Callback<bool> done) const;
   void add(Scope& scope, zk::Op create, zk::Callback<std::string> done);
 
   std::string path_;
