@@ -17,6 +17,7 @@ cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.
     python3 test/landings.py --make NAME --servers 3 --wide   with groups and wide counters, at feature level 11
     python3 test/landings.py --make NAME --access             with grants and revocations, at feature level 12
     python3 test/landings.py --make NAME --guarded            with a guardedSetACL, at feature level 13
+    python3 test/landings.py --make NAME --widened            with counters that a create has widened, at feature level 14
 """
 
 import base64
@@ -119,6 +120,15 @@ def fill_wide(options, server, root):
     command = [options.quorate, "load", root, "--server", f"127.0.0.1:{server.port}"]
     waiting.until(lambda: subprocess.run(command, input=dump, text=True).returncode == 0, 20, "the counters are wide")
     protocol.opened(server.port).create(root + "/n-", flags=2)
+
+
+def fill_widened(options, server, root):
+    dump = json.dumps({"format": "quorate-dump", "version": 1, "znodes": [{"path": "/", "counter": 2**31 - 1}]})
+    upgrades.await_level([server], 14)
+    subprocess.run([options.quorate, "load", root, "--server", f"127.0.0.1:{server.port}"], input=dump, text=True, check=True)
+    connection = protocol.opened(server.port)
+    for number in (2**31 - 1, 2**31):
+        cases.same(connection.create(root + "/n-", flags=2).body[0], f"{root}/n-{number}", "a number at the end of 31 bits")
 
 
 def access(options, server, *words):
@@ -260,6 +270,7 @@ def choose_for_release(options):
     options.keeper, options.loopback, options.counters = level >= 4, 5 <= level < 11, level >= 6  # Groups rule out that reconfig.
     options.migrated, options.erased = level == 7, level == 8
     options.imported, options.wide, options.access, options.guarded = level >= 9, level >= 11, level >= 12, level >= 13
+    options.widened = level >= 14
     if level >= 2:
         SETTINGS["reconfigEnabled"] = "true"
     if level >= 3:
@@ -288,6 +299,8 @@ def make(options, name, stack):
             fill_imports(options, members[0], "/in-snapshot")
         if options.wide:
             fill_wide(options, members[0], "/wide-in-snapshot")
+        if options.widened:
+            fill_widened(options, members[0], "/widened-in-snapshot")
         if options.access:
             fill_access(options, members[0], "team-in-snapshot")
         owner = fill(members[0])
@@ -306,6 +319,8 @@ def make(options, name, stack):
         fill_loopback(server)
     if options.wide:
         fill_wide(options, server, "/wide-in-log")
+    if options.widened:
+        fill_widened(options, server, "/widened-in-log")
     if options.access:
         fill_access(options, server, "team-in-log")
     if options.guarded:
@@ -399,6 +414,8 @@ def opens(options, name):
             cases.check(abs(ahead) < 600, f"the corrections are lost: a new mtime is {ahead:.0f} s ahead")
         for parent in sorted(found.keys() & {"/wide-in-snapshot", "/wide-in-log"}):
             cases.same(connection.create(parent + "/", flags=2).body[0], f"{parent}/{WIDE_COUNTER + 1}", "the next number")
+        for parent in sorted(found.keys() & {"/widened-in-snapshot", "/widened-in-log"}):
+            cases.same(connection.create(parent + "/", flags=2).body[0], f"{parent}/{2**31 + 1}", "the next number")
         session = expected["session"]
         resumed = protocol.opened(server.port, TIMEOUT, session=session["id"], password=bytes.fromhex(session["password"]))
         cases.same(resumed.session.id, session["id"], "the session resumed")
@@ -409,7 +426,10 @@ def opens(options, name):
         for member in members:
             cases.same(cluster.synced(member).get("/after-the-upgrade").body[0], b"new", "that write")
         cluster.have_the_same_digests(members)
-        upgrades.await_level(members, upgrades.HIGHEST_LEVEL)
+        # A level above the base level needs every member, and some samples lack a voter.
+        is_whole = len(members) != 2 and ":observer" not in base64.b64decode(found["/zookeeper/config"]["data"] or "").decode()
+        lowest = upgrades.HIGHEST_LEVEL if is_whole else upgrades.BASE_LEVEL
+        waiting.until(lambda: min(upgrades.levels(members)) >= lowest, 30, f"the feature level is at least {lowest}")
         for member in members:
             member.stop()
         return f"{len(found)} znodes"
@@ -435,6 +455,7 @@ def main():
     parser.add_argument("--wide", action="store_true", help="with --make and --servers 3: use feature levels 10 and 11")
     parser.add_argument("--access", action="store_true", help="with --make: use feature level 12 too")
     parser.add_argument("--guarded", action="store_true", help="with --make: use feature level 13 too")
+    parser.add_argument("--widened", action="store_true", help="with --make: use feature level 14 too")
     options = parser.parse_args()
     if options.make:
         with contextlib.ExitStack() as stack:

@@ -114,10 +114,10 @@ class Mutant:
         return [*program, *DAMAGE_OPTIONS] if re.search(r"R-[17]27", self.rule) else program
 
     def simulator(self):
-        """Only quorate_next raises both to level 13 and beyond it. Only rsm_test runs the library."""
+        """Only rsm_test runs the library."""
         if LIBRARY_RULES.search(self.rule):
             return None
-        return "test/quorate_next" if "R-121" in self.rule else "quorate"
+        return "quorate"
 
     def rooms(self):
         if RECOVERY_RULES.search(self.rule):

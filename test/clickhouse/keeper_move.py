@@ -140,14 +140,16 @@ def large_counters(site):
     site.keeper.cversions[ROOT + "/log"] = 2**31
     dump = site.run(site.keeper, "dump", ROOT, KEEP)
     check("create -s -e" in dump.stderr, dump.stderr)
-    site.run(site.new, "load", ROOT, KEEP, text=dump.stdout, refusal="/clickhouse/log is 2147483648")
+    site.run(site.new, "load", "/estimated", KEEP, text=dump.stdout)
+    same(next_number(site.new, "/estimated/log"), 2**31, "the next number after the estimate")
     exact = int(site.run(site.keeper, "create", "-s", "-e", ROOT + "/log/probe-", text="").stdout.strip()[-10:])
     site.run(site.new, "load", ROOT, KEEP, text=dump.stdout.replace(f'"counter":{2**31}', f'"counter":{exact}'))
     same(next_number(site.new, ROOT + "/log"), 20, "the next number")
     site.keeper.cversions.clear()  # It has wrapped all the way.
     client.create(ROOT + "/log/log-4294967317")
     dump = site.run(site.keeper, "dump", ROOT, KEEP)
-    site.run(site.new, "load", "/other", KEEP, text=dump.stdout, refusal="is 4294967318")
+    site.run(site.new, "load", "/other", KEEP, text=dump.stdout)
+    same(next_number(site.new, "/other/log"), 4294967318, "the next number after the highest name")
 
 
 def refusals(site):

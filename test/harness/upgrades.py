@@ -4,7 +4,8 @@ from harness import waiting
 from harness.cluster import figures, role
 from harness.command_line import SUPER, try_run
 
-HIGHEST_LEVEL = 13
+BASE_LEVEL = 13  # The highest level of release 0.7.0.
+HIGHEST_LEVEL = 14
 
 
 def levels(members):

@@ -1,4 +1,4 @@
-"""Sequence counters go on beyond 2^31 with wideSequenceCounters, and nothing loses their upper half (S-250)."""
+"""Sequence counters go on beyond 2^31 in order, and nothing loses their upper half (S-250, S-253, S-254)."""
 
 import contextlib
 import json
@@ -14,10 +14,13 @@ from harness.clickhouse import CLICKHOUSE, ClickHouse
 from harness.cluster import Cluster, figures, have_the_same_digests, running, synced
 from harness.command_line import run_at
 from harness.programs import Programs
+from harness.upgrades import BASE_LEVEL, HIGHEST_LEVEL, await_level
 
 WIDE = {"wideSequenceCounters": "true"}
+PINNED = {"maxFeatureLevel": str(BASE_LEVEL)}
 EDGE, TEN_DIGITS = 2**31, 10**10
-RAISE_COUNTER, SEQUENTIAL, BAD_ARGUMENTS = 7002, 2, -8
+RAISE_COUNTER, SEQUENTIAL = 7002, 2
+SYSTEM_ERROR, UNIMPLEMENTED, BAD_ARGUMENTS = -1, -6, -8
 
 
 def raise_counter(client, path, counter):
@@ -54,8 +57,8 @@ def restart(server, settings):
     return server.start()
 
 
-def wide_cluster(options):
-    cluster = Cluster(options, 3, WIDE)
+def cluster_with(options, settings):
+    cluster = Cluster(options, 3, settings)
     for server in cluster:
         web.with_admin(server)
     return running(cluster)
@@ -68,7 +71,7 @@ def restore(options, cluster):
     for server in cluster:
         server.kill()
         cluster.wipe(server)
-        del server.settings["wideSequenceCounters"]
+        server.settings.pop("wideSequenceCounters", None)
         run_at(options, None, "restore", backup, server.data)
     cluster.start()
 
@@ -99,8 +102,9 @@ def kazoo_lock(options):
         cluster.leader(besides=[leader])
         leader.start()
 
-    with wide_cluster(options) as cluster:
-        set_counter(wide_session(cluster.leader()), "/lock", EDGE - 3)
+    with cluster_with(options, {}) as cluster:
+        await_level(cluster, HIGHEST_LEVEL)
+        set_counter(synced(cluster.leader()), "/lock", EDGE - 3)
         same(take_turns(cluster, 3, kill_leader), [EDGE - 3, EDGE - 1, EDGE + 1], "the holders' numbers")
         have_the_same_digests(cluster)
         restore(options, cluster)
@@ -108,7 +112,7 @@ def kazoo_lock(options):
 
 
 def real_clickhouse(options):
-    with wide_cluster(options) as cluster, Programs("") as programs:
+    with cluster_with(options, WIDE) as cluster, Programs("") as programs:
         leader = cluster.leader()
         follower = cluster.followers(leader)[0]
         replicas, keys = [ClickHouse(programs), ClickHouse(programs)], []
@@ -144,36 +148,62 @@ def real_clickhouse(options):
         replicas[0].shows("SELECT max(max_block_number) FROM system.parts", f"{EDGE + 4}\n")
 
 
-def doctors_advice(options):
-    def findings():
-        answer = json.loads(run_at(options, server, "doctor", "--json", code=None))
-        return json.dumps([each for each in answer["findings"] if each["id"] == "sequence_counter"])
+def findings(options, server):
+    answer = json.loads(run_at(options, server, "doctor", "--json", code=None))
+    return json.dumps([each for each in answer["findings"] if each["id"] == "sequence_counter"])
 
+
+def advises(options, server, *phrases):
+    found = findings(options, server)
+    check(all(phrase in found for phrase in phrases), found)
+
+
+def default_settings(options):
     with alone(options, {}) as server:
         client = synced(server)
+        set_counter(client, "/a", 2**30)
+        same(findings(options, server), "[]", "the findings long before the end")
         set_counter(client, "/a", EDGE - 1)
-        same(raise_counter(client, "/a", EDGE), BAD_ARGUMENTS, "a wide raise without the setting")
-        same([next_number(client, "/a") for _ in range(2)], [EDGE - 1, -EDGE], "the numbers without the setting")
-        check(all(words in findings() for words in ("wideSequenceCounters=true", "Solr", "32 bits")), findings())
-        check(f'"counter":{EDGE + 1}' in run_at(options, server, "dump", "/a"),
-              "the dump has reset the wrapped counter")
-        check("wideSequenceCounters" in run_at(options, server, "mv", "/a", "/b", code=2), "a move resets the counter")
-        client = wide_session(restart(server, WIDE))
-        same((findings(), figures(server)["sequence_counters_high"]), ("[]", "0"), "the warnings afterwards")
-        check(f'"counter":{EDGE + 1}' in run_at(options, server, "dump", "/a"), "the dump lacks the wrapped counter")
-        same(next_number(client, "/a"), EDGE + 1, "the number after the widening")
-        client = synced(restart(server, {"wideSequenceCounters": "false"}))
+        advises(options, server, "Solr", "32 bits", "need nothing")
+        same([next_number(client, "/a") for _ in range(2)], [EDGE - 1, EDGE], "the numbers at the end of 31 bits")
+        same((findings(options, server), figures(server)["sequence_counters_high"]), ("[]", "0"), "warnings afterwards")
         set_counter(client, "/a", TEN_DIGITS - 1)
-        same([next_number(client, "/a") for _ in range(2)], [TEN_DIGITS - 1, TEN_DIGITS], "numbers with it off")
-        check("eleven digits" in findings(), findings())
+        same(next_number(client, "/a"), TEN_DIGITS - 1, "the last number")
+        same(client.create("/a/n_", flags=SEQUENTIAL).error, SYSTEM_ERROR, "a create with eleven digits")
+        advises(options, server, "has reached its end", "wideSequenceCounters=true", "create it again")
+        wide_session(restart(server, WIDE))
+        client = synced(restart(server, {"wideSequenceCounters": "false"}))
+        same(next_number(client, "/a"), TEN_DIGITS, "the number once the setting was on")
+        advises(options, server, "eleven digits")
         same(raise_counter(client, "/a", 2**63 - 1), BAD_ARGUMENTS, "a raise that leaves no numbers")
 
 
+def pinned_level(options, way_on):
+    with alone(options, PINNED) as server:
+        client = synced(server)
+        set_counter(client, "/a", EDGE - 1)
+        same(raise_counter(client, "/a", EDGE), BAD_ARGUMENTS, "a wide raise")
+        same(client.create("/a/n_", flags=SEQUENTIAL).error, UNIMPLEMENTED, "a sequential create at the end")
+        for name in "xy":
+            same((client.create(f"/a/{name}").error, client.delete(f"/a/{name}").error), (0, 0), "a plain child")
+        advises(options, server, "maxFeatureLevel", "wideSequenceCounters=true", "Solr", "32 bits")
+        check(f'"counter":{EDGE + 1}' in run_at(options, server, "dump", "/a"),
+              "the dump has reset the wrapped counter")
+        check("feature level 14" in run_at(options, server, "mv", "/a", "/b", code=2), "a move resets the counter")
+        restart(server, way_on)
+        client = wide_session(server) if way_on == WIDE else synced(server)
+        same((findings(options, server), figures(server)["sequence_counters_high"]), ("[]", "0"), "warnings afterwards")
+        check(f'"counter":{EDGE + 1}' in run_at(options, server, "dump", "/a"), "the dump lacks the wrapped counter")
+        same(next_number(client, "/a"), EDGE + 1, "the number after the widening")
+
+
 def commands_keep(options, counter):
-    with alone(options, {}) as server, alone(options, {}) as narrow:
+    """Only the setting allows eleven digits. Other counters are widened by the create that takes the last number."""
+    settings = WIDE if counter >= TEN_DIGITS else {}
+    with alone(options, {}) as server, alone(options, PINNED) as narrow:
         old_backup, backup = server.home / "old", server.home / "backup"
         run_at(options, server, "backup", old_backup)
-        client = wide_session(restart(server, WIDE))
+        client = wide_session(restart(server, WIDE)) if settings else synced(server)
         set_counter(client, "/a/b", counter - 1)
         zxid = client.create("/a/b/n_", flags=SEQUENTIAL).zxid
         dump = run_at(options, server, "dump", "/a")
@@ -189,16 +219,18 @@ def commands_keep(options, counter):
         for top in ("/loaded", "/moved", "/a"):
             same(next_number(client, top + "/b"), counter, f"the next number in {top}")
 
-        check("wideSequenceCounters" in run_at(options, narrow, "load", "/a", text=dump, code=2), "no remedy is named")
+        check("feature level 14" in run_at(options, narrow, "load", "/a", text=dump, code=2), "no remedy is named")
         same(synced(narrow).exists("/a").error, -101, "the refused copy")
         server.stop()
         check("ZooKeeper's end at" in run_at(options, None, "export", server.data, server.home / "out", code=1),
               "export")
         same(list(server.home.glob("out/**/*")), [], "the files of a refused export")
+        del narrow.settings["maxFeatureLevel"]
+        narrow.settings.update(settings)
         for source in ([backup], [old_backup, "--history", server.data / "history", "--to", zxid]):
             narrow.stop()
             run_at(options, None, "restore", source[0], narrow.data, *source[1:], "--set-aside")
-            client = synced(narrow.start())
+            client = (wide_session if settings else synced)(narrow.start())
             same([next_number(client, "/a/b") for _ in range(2)], [counter, counter + 1], f"numbers after {source}")
 
 
@@ -227,14 +259,38 @@ def own_recipes(options):
             same((taken, next_number(client, "/queue/entries")), (list("abcd"), counter + 2), "the queue")
 
 
+def own_recipes_by_default(options):
+    """A child keeps the recipes from resetting the counter, so they have to cross 2^31."""
+    with alone(options, {}) as server:
+        client = synced(server)
+        set_counter(client, "/lock", EDGE - 3)
+        client.create("/lock/keep")
+        rival = [os.path.abspath(options.quorate), "lock", "/lock", "--try", "--server", f"127.0.0.1:{server.port}",
+                 "--", "echo", "rival"]
+        same(run_at(options, server, "lock", "/lock", "--", "sh", "-c", '"$@"; echo held', "sh", *rival), "held\n",
+             "the holders")
+        run_at(options, server, "queue", "put", "/queue", "a")
+        set_counter(client, "/queue/entries", EDGE - 2)
+        for item in "bcd":
+            run_at(options, server, "queue", "put", "/queue", item)
+        taken = [run_at(options, server, "queue", "take", "/queue", "--", "cat").strip() for _ in range(4)]
+        same(taken, list("abcd"), "the queue")
+        set_counter(client, "/queue/entries", TEN_DIGITS)
+        run_at(options, server, "queue", "put", "/queue", "e")
+        same(next_number(client, "/queue/entries"), 1, "the number of a queue that was empty at its end")
+
+
 def main():
     options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     report.run("kazoo's lock", kazoo_lock, options)
-    report.run("the doctor's advice", doctors_advice, options)
+    report.run("default settings", default_settings, options)
+    report.run("a pinned level, then the setting", pinned_level, options, WIDE)
+    report.run("a pinned level, then the next one", pinned_level, options, {"maxFeatureLevel": str(HIGHEST_LEVEL)})
     for counter in (EDGE, 2**32, 3 * TEN_DIGITS):
         report.run(f"the commands keep {counter}", commands_keep, options, counter)
     report.run("our own recipes", own_recipes, options)
+    report.run("our own recipes by default", own_recipes_by_default, options)
     if os.path.exists(CLICKHOUSE):
         report.run("Debian's ClickHouse", real_clickhouse, options)
     else:

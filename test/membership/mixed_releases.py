@@ -100,7 +100,7 @@ def rolling_upgrade(options, level, pin, new_leads):
             loads.append(load)
         await_level(cluster, HIGHEST_LEVEL)
         check(not pin or first.logs(f"feature level is now {HIGHEST_LEVEL}", 999), "the rise is not logged")
-        same(guarded_set_acl(first, "/owned"), 0, "the request that needs the highest level")
+        same(guarded_set_acl(first, "/owned"), 0, "the request that needs level 13")
         for member in cluster:
             client = synced(member, timeout=SESSION_TIMEOUT, session=owner.session.id, password=owner.session.password)
             same(client.exists("/owned").body[0].ephemeral_owner, owner.session.id, "the owner of the ephemeral znode")

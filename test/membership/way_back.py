@@ -9,16 +9,16 @@ from harness.cases import check, same
 from harness.cluster import have_the_same_digests, running, synced
 from harness.cluster_load import ClusterLoad
 from harness.command_line import SUPER, at, run, says
-from harness.upgrades import HIGHEST_LEVEL, await_level, lead, levels
+from harness.upgrades import BASE_LEVEL, HIGHEST_LEVEL, await_level, lead, levels
 
 SETTINGS = {"forceSync": "no", "snapCount": "2000", "maxSessionTimeout": "900000", "autopurge.snapRetainCount": "3"}
 NEXT_LEVEL = HIGHEST_LEVEL + 1
 
 
-def a_low_pin_counts_as_the_highest_level(options):
+def a_low_pin_counts_as_the_base_level(options):
     with running(trio(options, {**SETTINGS, "maxFeatureLevel": "3"})) as cluster:
         first = cluster.members[1]
-        await_level(cluster, HIGHEST_LEVEL)
+        await_level(cluster, BASE_LEVEL)
         run(options, "access", "close", "/a", *SUPER, *at(first))
         first.stop()
         says(run(options, "check-config", "--config", first.config_path), "maxFeatureLevel", "counts as 13")
@@ -31,6 +31,7 @@ def one_pin_holds_the_next_level_back(options):
     for member in cluster:
         member.binary = options.next
     with running(cluster):
+        await_level(cluster, HIGHEST_LEVEL)
         for leader in cluster:
             lead(options, cluster, leader)
             waiting.let_pass(1)
@@ -75,7 +76,7 @@ class RoundTrip:
             load.go_on(100)
             load.end()
             load.judge(self.options.quorate)
-        await_level(self.cluster, HIGHEST_LEVEL)
+        await_level(self.cluster, BASE_LEVEL)
 
     def change_rules(self, member):
         victim = synced(member, timeout=900_000)
@@ -100,7 +101,7 @@ class RoundTrip:
 
 def there_and_back(options):
     new, old = os.path.abspath(options.quorate), os.path.abspath(options.older or options.quorate)
-    cluster = trio(options, SETTINGS)
+    cluster = trio(options, {**SETTINGS, "maxFeatureLevel": str(BASE_LEVEL)})
     for member in cluster:
         member.binary = old
     with running(cluster):
@@ -115,6 +116,12 @@ def there_and_back(options):
         if options.older:
             trip.replace_all(old, with_rules=True)
             trip.all_is_kept(13)
+        for member in cluster:
+            member.stop()
+            member.binary = new
+            del member.settings["maxFeatureLevel"]
+            member.start()
+        await_level(cluster, HIGHEST_LEVEL)
 
 
 def main():
@@ -123,7 +130,7 @@ def main():
     parser.add_argument("--next", metavar="BIN", help="this version with one more feature level, to test the pin")
     options = parser.parse_args()
     report = cases.Report(options.only)
-    for case in (a_low_pin_counts_as_the_highest_level, *([one_pin_holds_the_next_level_back] if options.next else []),
+    for case in (a_low_pin_counts_as_the_base_level, *([one_pin_holds_the_next_level_back] if options.next else []),
                  there_and_back):
         report.run(case.__name__.replace("_", " "), case, options)
     report.finish()

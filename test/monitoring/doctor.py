@@ -145,7 +145,7 @@ def large_znodes_and_little_memory(options):
 
 def sequence_counters_near_their_limit(options):
     """S-240: the log, the metrics and the doctor warn, also after a restart, and until the znode is created again."""
-    with alone(options) as server:
+    with alone(options, {"maxFeatureLevel": "13"}) as server:
         def raise_counter(path, counter):
             same(client.call(RAISE_COUNTER, protocol.path_and_number(path, counter)).error, 0, "raising a counter")
 
@@ -167,15 +167,16 @@ def sequence_counters_near_their_limit(options):
         client.create("/vault", acl=[digest_entry("ann:secret")])
         client.create("/vault/queue")
         raise_counter("/vault/queue", 2**31 - 1)
-        client.create("/vault/queue/n-", flags=2)
-        logs("/vault/queue has wrapped")
+        client.create("/vault/queue/plain")
+        logs("/vault/queue has reached its end")
         server.stop()
         server.start()
-        logs("/vault/queue has wrapped", 2)
+        logs("/vault/queue has reached its end", 2)
         logs('/lo"cks is at 1073741824', 2)
-        finds(options, server, "sequence_counter", "critical", "an ACL hides has wrapped")
+        finds(options, server, "sequence_counter", "critical", "an ACL hides has reached its end")
         check("/vault" not in doctor(options, server).stdout, "a caller without a login sees a protected path")
-        finds(options, server, "sequence_counter", "critical", "/vault/queue has wrapped", "--auth", "ann:secret")
+        finds(options, server, "sequence_counter", "critical", "/vault/queue has reached its end",
+              "--auth", "ann:secret")
         same(metrics(), {"quorate_sequence_counters_high": 2, "quorate_sequence_number_max": 2**31,
                          'quorate_sequence_number{path="/lo\\"cks"}': 2**30}, "metrics")
         client = protocol.opened(server.port)

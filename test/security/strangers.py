@@ -54,7 +54,7 @@ class Plant:
         for lock in (f"{root}/hush-open-name", f"{root}/vault/hush-hidden-name"):
             api.create(owner, lock)
             api.create(owner, f"{lock}/x__lock__0000000000", flags=EPHEMERAL)
-            same(owner.call(RAISE_COUNTER, protocol.path_and_number(lock, 2**30)).error, 0, "raising a counter")
+            same(owner.call(RAISE_COUNTER, protocol.path_and_number(lock, 2 * 10**9)).error, 0, "raising a counter")
             owner.get(lock, watch=True)
         self.zxid = owner.exists(root).zxid  # Every value is still there, and open.
         protect = protocol.set_acl_body(f"{root}/protected", private)

@@ -331,8 +331,7 @@ void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
         "Znodes whose sequence counter nears or has passed its limit. quorate doctor names them and the remedy, which "
         "depends on their clients; see docs/sequence-counters.md.");
     list.gauge("sequence_number_max", metrics->high_counters.empty() ? 0 : metrics->high_counters.front().creates,
-               "The highest sequence counter that nears or has passed its limit, or 0. Unless counters are wide, it "
-               "has wrapped from 2147483648 on.");
+               "The highest sequence counter that nears or has passed its limit, or 0.");
     if (const auto& history = metrics->history) {
       list.gauge("history_bytes", history->bytes, "Size of the history journal's files.");
       list.gauge("history_gaps", history->gaps, "Ranges that the history journal lacks after its oldest change.");

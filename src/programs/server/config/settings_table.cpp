@@ -90,7 +90,7 @@ constexpr std::array znode_rows = std::to_array<Setting>({
     {"maxFeatureLevel", "", Kind::integer, "", 1, 1000, "", Effect::active,
      "Pins the [feature level](upgrading.md#feature-levels): the cluster's level does not rise above this number, so an upgrade can be taken back. A number below 13 counts as 13. Quorate only."},
     {"wideSequenceCounters", "", Kind::boolean, "false", 0, 0, "", Effect::active,
-     "true: [sequence numbers go on](sequence-counters.md#widen-the-counters) beyond 2147483647. It cannot be taken back. Quorate only."},
+     "true: [sequence numbers may have more than ten digits](sequence-counters.md#more-than-ten-digits), which breaks the locks of kazoo and Curator there. It cannot be taken back. Quorate only."},
     {"emulate353TTLNodes", "", Kind::lenient, "false", 0, 0, "", Effect::active, "true: an import reads TTL znodes in the format of ZooKeeper 3.5.3."},
     {"znode.container.checkIntervalMs", "", Kind::lenient_integer, "60000", 1, int_max, "ms", Effect::active,
      "Interval between checks for expired containers and TTL znodes."},

@@ -53,7 +53,7 @@ void draw_full_disk(Prng& prng, Plan& plan) {
 void draw_upgrade(Prng& prng, Plan& plan) {
   Knobs& knobs = plan.knobs;
   knobs.scenario = Scenario::upgrade;
-  // A pin below the base level keeps a new cluster at level 1. Only quorate_next has a choice here.
+  // A pin below the base level keeps a new cluster at level 1.
   knobs.held_level =
       static_cast<std::uint32_t>(prng.between(formats::base_feature_level, formats::known_feature_level())) - 1;
   std::vector<Fault> steps;

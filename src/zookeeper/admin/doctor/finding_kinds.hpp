@@ -124,10 +124,9 @@ inline constexpr auto finding_kinds = std::to_array<FindingKind>({
     {"large_directory", "The list of a znode's children takes at least 512 KiB.",
      "It takes 1 MiB, which is more than a Java client reads by default."},
     {"sequence_counter",
-     "A znode's sequence counter has reached 2^30, or 9,000,000,000 with `wideSequenceCounters`. There is one finding "
-     "for each of the 16 highest. See docs/sequence-counters.md.",
-     "It has reached 2,000,000,000 or has wrapped around. With `wideSequenceCounters`, the threshold is "
-     "9,850,000,000."},
+     "A znode's sequence counter has reached 9,000,000,000, or is between 2,000,000,000 and 2^31. While counters end "
+     "at 2^31, the threshold is 2^30. There is one finding for each of the 16 highest. See docs/sequence-counters.md.",
+     "It has reached 9,850,000,000, or 2,000,000,000 while counters end at 2^31."},
     {"expiring_sessions", "Sessions from one address expired at three or more moments in the last 10 minutes.", ""},
     {"history_gap",
      "A member's journal has a gap. It is only a note if other members have those changes. See "
