@@ -72,6 +72,7 @@ class Adviser {
   void offer_rules();
   void explain();
   void remove_cause();
+  void stop();
   void look();
   void check_mounts();
   void name_backup();
@@ -229,8 +230,7 @@ void Adviser::explain() {
       say(fmt::format("Start {}.", servers_));
       break;
     case Step::Kind::stop:
-      advice_.reason = "The servers may take writes between their aborts, so their logs cannot be compared yet.";
-      say(fmt::format("Stop {}, and keep any supervisor from starting a server.", servers_));
+      stop();
       break;
     case Step::Kind::check_network:
       advice_.reason = fmt::format("Not all running servers answer {}.", servers_);
@@ -275,6 +275,25 @@ void Adviser::remove_cause() {
       fmt::format("On {}, remove that cause, but delete nothing in {}. The server's user must own its files, and the "
                   "doctor must run as that user.",
                   place_of(report), report.data_path));
+}
+
+void Adviser::stop() {
+  if (step_.abort) {
+    advice_.reason = "The servers may take writes between their aborts, so their logs cannot be compared yet.";
+    return say(fmt::format("Stop {}, and keep any supervisor from starting a server.", servers_));
+  }
+  advice_.reason = fmt::format("The disk of {} does not flush, so the data cannot be compared yet.", servers_);
+  for (const NodeId id : step_.servers) {
+    const ServerReport& report = report_at(reports_, id);
+    append_item(
+        advice_.loss,
+        fmt::format("Entries {} to {}, which are only in the memory of server {}, unless another source has them.",
+                    raw(report.end.index) + 1, raw(report.applied), raw(id)),
+        "\n");
+  }
+  say("If you can make that disk work while the server runs, do so, and skip the stop. That keeps those entries.");
+  say(fmt::format("Stop {}, with SIGKILL if necessary. If its disk stays unusable, add{} below.", servers_,
+                  flag_with_ids("--gone", step_.servers)));
 }
 
 void Adviser::look() {

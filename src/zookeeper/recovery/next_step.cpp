@@ -41,6 +41,7 @@ class Diagnosis {
   [[nodiscard]] std::optional<Step> check_network() const;
   [[nodiscard]] std::optional<Step> trust_quorum() const;
   [[nodiscard]] std::optional<Step> check_mounts() const;
+  [[nodiscard]] std::optional<Step> stop_unflushed() const;
   [[nodiscard]] std::optional<Step> choose() const;
   [[nodiscard]] std::optional<Step> rejoin() const;
   [[nodiscard]] std::optional<Step> start_kept_side() const;
@@ -125,10 +126,10 @@ Step Diagnosis::first_step() const {
 }
 
 Step Diagnosis::apply_rules() const {
-  for (const Rule rule :
-       {&Diagnosis::wait, &Diagnosis::remove_obstacle, &Diagnosis::start_members, &Diagnosis::look,
-        &Diagnosis::check_network, &Diagnosis::trust_quorum, &Diagnosis::check_mounts, &Diagnosis::choose,
-        &Diagnosis::rejoin, &Diagnosis::start_kept_side, &Diagnosis::list_members, &Diagnosis::start_source}) {
+  for (const Rule rule : {&Diagnosis::wait, &Diagnosis::remove_obstacle, &Diagnosis::start_members, &Diagnosis::look,
+                          &Diagnosis::check_network, &Diagnosis::trust_quorum, &Diagnosis::check_mounts,
+                          &Diagnosis::stop_unflushed, &Diagnosis::choose, &Diagnosis::rejoin,
+                          &Diagnosis::start_kept_side, &Diagnosis::list_members, &Diagnosis::start_source}) {
     if (std::optional<Step> step = (this->*rule)()) {
       return std::move(*step);
     }
@@ -371,6 +372,14 @@ std::optional<Step> Diagnosis::check_mounts() const {
   return step_for(Kind::check_mounts, [&](const ServerReport& report) {
     return !std::ranges::contains(said_.mounts_checked, report.server) &&
            !(is_settled && is_kept(report) && (report.state == State::serving || is_member(report)));
+  });
+}
+
+// A server whose disk hangs has writes only in memory. Whether they reach its disk is known once it has stopped.
+std::optional<Step> Diagnosis::stop_unflushed() const {
+  return step_for(Kind::stop, [this](const ServerReport& report) {
+    return !is_serving() && report.is_running() && report.directory == Directory::own && !report.is_restored() &&
+           report.applied > report.end.index;
   });
 }
 

@@ -59,6 +59,20 @@ TEST_F(Reports, an_intact_quorum_is_not_awaited_if_a_damaged_voter_is_ahead_of_i
   EXPECT_NE(kind(), read_log);
 }
 
+TEST_F(Reports, a_server_with_writes_only_in_memory_is_stopped_before_a_source_is_chosen) {
+  reports[0].applied = Index{70};
+  EXPECT_EQ(kind(), read_log) << "a quorum runs";
+  reports[1] = {.server = NodeId{2}};
+  reports[2] = {.server = NodeId{3}};
+  said.gone = {NodeId{2}, NodeId{3}};
+  const Step step = next_step(reports, said);
+  EXPECT_EQ(step.kind, stop);
+  EXPECT_EQ(step.servers, std::vector{NodeId{1}});
+  EXPECT_TRUE(advise(reports, step, {.said = said}).loss.starts_with("Entries 51 to 70,"));
+  reports[0].end = {.cluster = 7, .term = Term{2}, .index = Index{70}, .zxid = 70};
+  EXPECT_EQ(kind(), go_on);
+}
+
 TEST_F(Reports, no_data_is_given_up_while_an_intact_quorum_runs) {
   EXPECT_EQ(kind(), read_log);
   reports[0].unheard = {NodeId{2}};

@@ -56,15 +56,26 @@ std::string describe_next(const TargetOptions& to, NodeId node) {
       raw(node), to.paths.data);
 }
 
-std::string describe_lost(const storage::Inspection& inspection, Index kept) {
-  std::string damaged;
-  if (storage::verdict_on(inspection.findings) == storage::Verdict::stops_start) {
-    const Index seen = inspection.recovery.log.last_seen;
-    damaged = seen > kept
-                  ? fmt::format("at least entries {} to {}, which are damaged here, and ", raw(kept) + 1, raw(seen))
-                  : "an unknown number of entries that are damaged here, and ";
+// `kept` is the last entry that is kept, which a journal may have supplied.
+std::string describe_lost(const storage::Inspection& inspection, Index kept, bool has_journal) {
+  constexpr std::string_view later = "any later writes that the cluster acknowledged without this server";
+  const storage::Findings& findings = inspection.findings;
+  if (storage::verdict_on(findings) != storage::Verdict::stops_start) {
+    return fmt::format("lost: {}\n", later);
   }
-  return fmt::format("lost: {}any later writes that the cluster acknowledged without this server\n", damaged);
+  const storage::LogContents& log = inspection.recovery.log;
+  const Index ceiling = findings.ceiling.index == raft::unknown_index ? Index{} : findings.ceiling.index;
+  if (const Index seen = std::max({log.last_seen, ceiling, log.mark ? log.mark->last.index : Index{}}); seen > kept) {
+    return fmt::format("lost: at least entries {} to {}, which are damaged here, and {}\n", raw(kept) + 1, raw(seen),
+                       later);
+  }
+  if ((ceiling != Index{} && !findings.is_torn_after_ceiling) || (log.mark && log.mark->is_final)) {
+    return "lost: nothing that this server had. Only writes that the cluster acknowledged without it would be "
+           "missing\n";
+  }
+  return has_journal ? "lost: nothing that this server's files show. Only writes that had not reached the journal "
+                       "would be missing\n"
+                     : fmt::format("lost: an unknown number of entries that are damaged here, and {}\n", later);
 }
 
 // Returns a line of the report, or an empty text if the log does not have that entry.
@@ -175,7 +186,7 @@ Result<Remains> read_remains(const Environment& environment, const RescueOptions
                  .node = node,
                  .committed = end.term == Term{} ? end.index : std::min(committed, end.index),
                  .files = std::move(files),
-                 .lost = left_out + describe_lost(*inspection, end.index),
+                 .lost = left_out + describe_lost(*inspection, end.index, !options.journal.empty()),
                  .journal = describe_longer_journal(*directory, end)};
 }
 
