@@ -15,8 +15,9 @@ namespace quorate::node {
 // The cluster that starts from a rescued state.
 struct NewCluster {
   paxos::ClusterId id;
-  paxos::Seat voter;  // Its only initial member.
-  WallTime time{};    // When it is created. Its zxids or indexes are derived from this.
+  paxos::Seat voter;            // Its only initial member.
+  WallTime time{};              // When it is created. Its zxids or indexes are derived from this.
+  bool may_lack_writes = true;  // The old cluster may have acknowledged writes that the state lacks.
 };
 
 // Stores the node's state under this header. `additions` is a digest of what the application has added to the result of

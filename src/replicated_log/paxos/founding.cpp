@@ -493,7 +493,7 @@ RestoreView Founding::restore_view() const {
 }
 
 void Founding::elect_restored() {
-  if (is_doubled_ || !is_restoring()) {
+  if (is_doubled_ || !is_restoring() || restraint_.bars_restore) {
     return;
   }
   const RestoreView view = restore_view();

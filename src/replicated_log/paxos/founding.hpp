@@ -199,6 +199,7 @@ struct Report {
 struct Restraint {
   bool bars_bootstrap = false;  // This server takes no part in the bootstrap of an empty cluster.
   bool awaits_all = false;      // It votes for a backup only when every listed voter has answered without a cluster.
+  bool bars_restore = false;    // It neither votes for a backup nor starts a cluster from its own.
 };
 
 class Founding {

@@ -14,6 +14,11 @@ constexpr unsigned lineage_bits = 48;
 constexpr std::uint64_t lineage_mask = (std::uint64_t{1} << lineage_bits) - 1;
 constexpr std::uint64_t lineage_step = 0x9e37'79b9'7f4b;
 constexpr std::uint64_t generations_max = 16;
+// A restore adds another step, because its source's members must not follow it unasked. It also leaves more bits to
+// chance, because one backup may be restored many times.
+constexpr unsigned replacement_bits = 32;
+constexpr std::uint64_t replacement_mask = (std::uint64_t{1} << replacement_bits) - 1;
+constexpr std::uint64_t replacement_step = 0x85eb'ca6b;
 
 bool can_vote(const RestorePeer& peer) {
   return peer.is_recent && !peer.cluster;
@@ -121,6 +126,25 @@ bool is_successor(const ClusterId& cluster, const ClusterId& predecessor) {
   for (std::uint64_t generation = 1; generation <= generations_max; ++generation) {
     if (((predecessor.high + generation * lineage_step) & lineage_mask) == (cluster.high & lineage_mask)) {
       return true;
+    }
+  }
+  return false;
+}
+
+ClusterId replacement_id(const Backup& backup, std::uint64_t random) {
+  return restored_cluster_id(
+      backup, (random << replacement_bits) | ((backup.source.high + replacement_step) & replacement_mask));
+}
+
+bool replaces(std::uint64_t cluster, std::uint64_t old) {
+  if (cluster == 0 || old == 0) {
+    return false;
+  }
+  for (std::uint64_t restores = 1; restores <= generations_max; ++restores) {
+    for (std::uint64_t losses = 0; losses <= generations_max; ++losses) {
+      if (((old + restores * replacement_step + losses * lineage_step - cluster) & replacement_mask) == 0) {
+        return true;
+      }
     }
   }
   return false;

@@ -22,6 +22,11 @@ struct Backup {
   std::uint64_t fingerprint = 0;  // Equal for copies of the same state.
   ClusterId source;               // The cluster that the state was taken from.
 
+  // Records that the operator has decided against the source's cluster. `source` then no longer matches that
+  // cluster's id. Its first half stays, by which the doctor compares the data.
+  void give_up_source() { source.low = 1; }
+  [[nodiscard]] bool has_given_up_source() const { return source.low == 1; }
+
   friend bool operator==(const Backup&, const Backup&) = default;
 };
 
@@ -36,6 +41,13 @@ struct Backup {
 // predecessors, can therefore tell that its cluster has been replaced.
 [[nodiscard]] ClusterId successor_id(const Backup& backup, std::uint64_t random);
 [[nodiscard]] bool is_successor(const ClusterId& cluster, const ClusterId& predecessor);
+
+// Returns the id of the cluster that a restore or a rescue starts from `backup`. It is a restored_cluster_id() with 32
+// random bits, and 32 bits that are derived from the id of `backup.source`.
+[[nodiscard]] ClusterId replacement_id(const Backup& backup, std::uint64_t random);
+// Returns whether `cluster` descends from `old` by up to 16 restores or rescues, with any accepted losses between them
+// . Both are first halves of cluster ids.
+[[nodiscard]] bool replaces(std::uint64_t cluster, std::uint64_t old);
 
 // Returns whether `cluster` started from `backup` or is the cluster that `backup` was taken from. Either way it has
 // that state or a later one, so a server may discard its copy of the backup and join.

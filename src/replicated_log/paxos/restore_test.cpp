@@ -210,5 +210,22 @@ TEST_F(Restore, each_restore_of_a_backup_has_its_own_cluster_id) {
   EXPECT_TRUE(continues(monday.source, tuesday));
 }
 
+TEST(ReplacementId, shows_the_ancestors_of_a_cluster_and_nothing_else) {
+  const Backup original{.fingerprint = 5, .source = {.high = 0x1234'5678'9abc'def0, .low = 7}};
+  const ClusterId child = replacement_id(original, 1);
+  const ClusterId sibling = replacement_id(original, 2);
+  const ClusterId after_loss = successor_id({.fingerprint = 6, .source = child}, 3);
+  const ClusterId latest = replacement_id({.fingerprint = 7, .source = after_loss}, 4);
+  EXPECT_NE(child, sibling);
+  EXPECT_TRUE(continues(child, original));
+  for (const ClusterId& each : {child, after_loss, latest}) {
+    EXPECT_TRUE(replaces(each.high, original.source.high));
+    EXPECT_FALSE(replaces(original.source.high, each.high));
+    EXPECT_FALSE(replaces(each.high, each.high));
+    EXPECT_FALSE(is_successor(each, original.source)) << "the old members would set their data aside unasked";
+  }
+  EXPECT_FALSE(replaces(sibling.high, child.high));
+}
+
 }  // namespace
 }  // namespace quorate::paxos

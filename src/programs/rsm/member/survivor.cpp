@@ -47,7 +47,7 @@ quorate::Result<Rescued> write_rescued(const Settings& settings, const Maker& ma
   node::StoredLog stored = host::stored_log(directory, paxos::Cluster{}, inspection->recovery);
   const paxos::Backup backup = host::identify_backup(stored.log, stored.header);
   const node::NewCluster cluster{
-      .id = paxos::restored_cluster_id(backup, host::true_random()),
+      .id = paxos::replacement_id(backup, host::true_random()),
       .voter = {.id = settings.start.node, .incarnation = {.high = host::true_random(), .low = host::true_random()}},
       .time = net::wall_now()};
   const auto write = [&](node::Node& node, const formats::SnapshotHeader& header, std::uint64_t /*additions*/) {

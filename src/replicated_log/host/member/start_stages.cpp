@@ -5,8 +5,10 @@
 #include <optional>
 
 #include "replicated_log/host/common/copy_rules.hpp"
+#include "replicated_log/host/common/split_risk.hpp"
 #include "replicated_log/host/disk/loss_files.hpp"
 #include "replicated_log/host/startup/empty_guard.hpp"
+#include "replicated_log/host/startup/restored_directory.hpp"
 #include "replicated_log/storage/opening/explain.hpp"
 
 namespace quorate::host {
@@ -63,7 +65,8 @@ ClusterSearch::ClusterSearch(const PeerOptions& options, storage::DataDirectory&
                              const paxos::FoundingState& state)
     : BootstrapStage(options, directory, state),
       is_after_loss_(read_departure(directory.disk(), directory.paths().data).value_or(std::nullopt).has_value()),
-      has_had_data_(state.restore.backup || storage::has_set_aside(directory)) {
+      has_had_data_(state.restore.backup || storage::has_set_aside(directory)),
+      yields_to_source_(options.cluster.report_exchange && yields_to_source(directory, state)) {
   if (storage::has_set_aside(directory) && !state.restore.backup) {
     options.logger.warning(
         fmt::format("{} holds data that this server has set aside, so it skips bootstrap and waits to join",
@@ -93,8 +96,23 @@ Result<void> ClusterSearch::turn(Received received, MonoTime now, std::vector<pa
   // A server that cannot be asked may belong to a cluster, so it must not pass for absent.
   const bool is_unsure = incompatible_ != NodeId{};
   founding_.restrain({.bars_bootstrap = is_unsure || !may_be_empty_ || holder_ != NodeId{},
-                      .awaits_all = is_unsure || (!may_be_empty_ && !has_had_data_)});
+                      .awaits_all = is_unsure || (!may_be_empty_ && !has_had_data_),
+                      .bars_restore = yields_to_source_ && must_yield(now)});
   return BootstrapStage::turn(received, now, outgoing);
+}
+
+// A voter's report arrives before its answer, for which the election waits. Observers take no part in the election, so
+// this stage gives them time to report.
+bool ClusterSearch::must_yield(MonoTime now) {
+  constexpr std::int64_t observer_wait_ms = 2000;
+  began_ = began_.value_or(now);
+  const ServerReports reports = options_.cluster.report_exchange->reports();
+  newer_.update(options_.cluster.report_exchange->own(), reports);
+  const auto is_silent_observer = [](const ServerReport& report) {
+    return !report.is_voter && report.state == ServerReport::State::not_seen;
+  };
+  return !newer_.servers().empty() ||
+         (now < after_ms(*began_, observer_wait_ms) && std::ranges::any_of(reports, is_silent_observer));
 }
 
 bool ClusterSearch::is_over(MonoTime /*now*/) const {
@@ -104,6 +122,13 @@ bool ClusterSearch::is_over(MonoTime /*now*/) const {
 std::string ClusterSearch::describe(const paxos::Report& report) const {
   if (incompatible_ != NodeId{} && report.standing != paxos::Standing::member) {
     return fmt::format("waiting for server {}, whose release cannot run beside this one", raw(incompatible_));
+  }
+  if (const std::vector<NodeId> newer = newer_.servers();
+      !newer.empty() && report.standing == paxos::Standing::restoring) {
+    return fmt::format(
+        "restore: no cluster starts from this server's data, because it lacks later writes that are on {}. To give "
+        "those up, stop all servers, and repeat the restore or rescue with --set-aside",
+        servers_named(newer));
   }
   if (is_after_loss_ && report.standing == paxos::Standing::restoring) {
     return "this server has left its cluster after an accepted loss, and waits for a majority of the listed voters to "

@@ -4,11 +4,13 @@
 // exchanges bootstrap messages. Call turn() whenever messages have arrived, and several times a second, until
 // is_over().
 
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "replicated_log/host/common/newer_members.hpp"
 #include "replicated_log/host/common/peer_options.hpp"
 #include "replicated_log/host/startup/founding_desk.hpp"
 #include "replicated_log/host/startup/leader_survey.hpp"
@@ -72,9 +74,13 @@ class ClusterSearch final : public BootstrapStage {
 
  private:
   [[nodiscard]] std::string describe(const paxos::Report& report) const override;
+  [[nodiscard]] bool must_yield(MonoTime now);
 
   bool is_after_loss_;
   bool has_had_data_;  // The directory holds a backup or data that is set aside, so it is no bare mount point.
+  bool yields_to_source_;
+  NewerMembers newer_;
+  std::optional<MonoTime> began_;
   bool may_be_empty_ = false;
   MonoTime next_look_{};  // When to look for the file `initialize` again.
   NodeId holder_{};       // A listed server whose directory is not empty.

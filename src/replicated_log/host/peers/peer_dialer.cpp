@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "replicated_log/paxos/restore.hpp"
+
 namespace quorate::host {
 
 namespace {
@@ -265,6 +267,9 @@ bool PeerDialer::read_answer(Link& link) {
     neighbour.answers.note(clock_.now);
   }
   formats::Verdict verdict = node::judge_answer(table_.acquaintance(link.peer), answer, link.peer, link.lane);
+  // Only an answer at the peer's own address counts. A rehearsal on another machine may dial this server with any id.
+  neighbour.is_replacement =
+      verdict != formats::Verdict::version && paxos::replaces(answer.sender.cluster.high, config_.self.cluster.high);
   if (verdict == formats::Verdict::welcome) {
     verdict = table_.check_restart(answer.sender, link.lane, answer.origin);
   }

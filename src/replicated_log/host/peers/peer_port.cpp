@@ -534,6 +534,11 @@ bool PeerPort::is_foreign(NodeId peer) const {
          clock_.now < after_ms(*neighbour->foreign_at, refusal_memory_ms) && !is_connected(peer);
 }
 
+bool PeerPort::is_replacement(NodeId peer) const {
+  const Neighbour* const neighbour = table_.find(peer);
+  return neighbour != nullptr && neighbour->is_replacement;
+}
+
 bool PeerPort::is_incompatible(NodeId peer) const {
   const Neighbour* const neighbour = table_.find(peer);
   return neighbour != nullptr && neighbour->incompatible_at &&

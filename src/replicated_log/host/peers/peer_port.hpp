@@ -131,6 +131,8 @@ class PeerPort {
   // Whether the member is disconnected, and in the last few seconds a server with its id has said that it belongs to
   // another cluster.
   [[nodiscard]] bool is_foreign(NodeId peer) const;
+  // Whether the latest answer at the peer's address, however old, came from a cluster that has replaced this one.
+  [[nodiscard]] bool is_replacement(NodeId peer) const;
   // Whether, in the last few seconds, a server with this id has greeted without a common protocol version.
   [[nodiscard]] bool is_incompatible(NodeId peer) const;
   [[nodiscard]] PeerTraffic traffic_with(NodeId peer) const;

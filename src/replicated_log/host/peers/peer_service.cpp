@@ -133,6 +133,9 @@ void PeerService::receive(MonoTime now) {
   if (port_.is_superseded()) {
     node_.gate().note_superseded();
   }
+  if (!has_served_) {
+    yield_to_replacement(now);
+  }
   const bool has_work = port_.has_work();
   if (has_work) {
     take_link_events(now);
@@ -156,6 +159,30 @@ void PeerService::receive(MonoTime now) {
   }
   messages_.clear();
   take_founding(now);
+}
+
+// A server that has just started helps to elect no leader beside the cluster that has replaced its own. It
+// still follows a leader, so this never stops a cluster that serves.
+void PeerService::yield_to_replacement(MonoTime now) {
+  has_served_ = node_.is_serving();
+  NodeId found{};
+  for (const raft::Member& member : node_.core().configuration().members) {
+    found = port_.is_replacement(member.id) ? member.id : found;
+  }
+  for (const formats::ServerLine& line : listed_) {
+    found = port_.is_replacement(node_id(line.id)) ? node_id(line.id) : found;
+  }
+  const bool must_wait = found != NodeId{} && !has_served_;
+  node_.gate().set_replaced(must_wait);
+  if (must_wait && now >= warn_of_replacement_) {
+    warn_of_replacement_ = after_ms(now, difference_patience_ms);
+    options_.logger.warning(fmt::format(
+        "this server does not vote, because its cluster was replaced: server {0} belongs to a cluster that was "
+        "restored or rescued from it. {1}. If that cluster is gone for good, restart this server",
+        raw(found),
+        options_.cluster.report_exchange ? "Run quorate doctor"
+                                         : "To join that cluster, start this server with an empty directory"));
+  }
 }
 
 void PeerService::deliver(NodeId from, formats::PeerMessage& message) {

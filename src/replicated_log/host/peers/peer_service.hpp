@@ -113,6 +113,7 @@ class PeerService {
   // Logs why this server waits, and repeats that in its report.
   void warn_of_wait(std::string text);
   void tell_withheld_vote(MonoTime now);
+  void yield_to_replacement(MonoTime now);
   void follow_server_lines(MonoTime now);
   void describe_links();
   void write_log_lines();
@@ -147,6 +148,8 @@ class PeerService {
   std::string level_obstacle_;  // What kept the feature level from rising at the latest tick.
   MonoTime look_for_others_{};
   std::optional<MonoTime> warn_of_vote_;
+  bool has_served_ = false;
+  MonoTime warn_of_replacement_{};
   std::set<NodeId> ended_processes_;
   std::vector<LinkEvent> events_;
   std::vector<PeerPort::Received> messages_;

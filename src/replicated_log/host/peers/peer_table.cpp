@@ -74,6 +74,7 @@ void PeerTable::set_peer(Neighbour& neighbour, Peer peer) {
     neighbour.addresses.clear();
     neighbour.reached.reset();
     neighbour.answers = {};
+    neighbour.is_replacement = false;
     // Close pending and bootstrap links to the old address. An answer on them would be taken as proof that the server
     // is at the new address.
     close_if(neighbour.peer.id, "the server's address has changed",

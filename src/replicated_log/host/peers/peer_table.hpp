@@ -154,6 +154,7 @@ class PeerTable {
     node::RestartCheck restart_check;
     Process answerer;             // Who has last answered at the peer's address, whatever its verdict.
     Streak answers;               // When that was.
+    bool is_replacement = false;  // That process belongs to a cluster which has replaced this server's.
     Streak doubts;                // The hellos with this id that could not be trusted.
     MonoTime next_seek{};         // The earliest time at which such a hello makes us dial the peer again.
     paxos::Incarnation stranger;  // Another incarnation that answers at the member's address.

@@ -78,19 +78,22 @@ bool DepartureStage::must_found(const OpenedData& opened) const {
 }
 
 Result<void> DepartureStage::found(OpenedData opened, StartEnvironment& environment) {
-  return last_of(opened.stored.log) == departure_->last ? stage(std::move(opened.stored), environment) : withdraw();
+  return last_of(opened.stored.log) == departure_->last
+             ? stage(std::move(opened.stored), opened.directory->is_copy(), environment)
+             : withdraw();
 }
 
-Result<void> DepartureStage::found_from_copy(const storage::Identity& copy, node::StoredLog stored,
+Result<void> DepartureStage::found_from_copy(const storage::DataDirectory& directory, node::StoredLog stored,
                                              StartEnvironment& environment) {
+  const storage::Identity& copy = directory.identity();
   departure_ = Departure{.cluster = {.high = copy.cluster_high, .low = copy.cluster_low}, .last = last_of(stored.log)};
   is_staged_ = true;
   is_restored_ = false;
   const Result<void> recorded = write_departure(disk_, options_.paths.data, *departure_);
-  return recorded ? stage(std::move(stored), environment) : recorded;
+  return recorded ? stage(std::move(stored), directory.is_copy(), environment) : recorded;
 }
 
-Result<void> DepartureStage::stage(node::StoredLog stored, StartEnvironment& environment) {
+Result<void> DepartureStage::stage(node::StoredLog stored, bool is_file_copy, StartEnvironment& environment) {
   const raft::LogId last = departure_->last;
   const DataEnd origin = end_of(departure_->cluster.high, stored.log, stored.header.zxid_base);
   if (Result<void> begun = successor_.begin(); !begun) {
@@ -105,7 +108,9 @@ Result<void> DepartureStage::stage(node::StoredLog stored, StartEnvironment& env
   const node::NewCluster cluster{
       .id = paxos::successor_id(backup, fresh.incarnation_high),
       .voter = {.id = fresh.node, .incarnation = {.high = fresh.incarnation_high, .low = fresh.incarnation_low}},
-      .time = environment.wall_time()};
+      .time = environment.wall_time(),
+      // Directories that were only renumbered have every write, whereas copied files may be of any age.
+      .may_lack_writes = departure_->time != WallTime{} || is_file_copy};
   const auto write = [&](node::Node& node, formats::SnapshotHeader header, std::uint64_t additions) {
     const paxos::Backup amended = with_additions(backup, additions);
     header.cluster_low = paxos::successor_id(amended, fresh.incarnation_high).low;

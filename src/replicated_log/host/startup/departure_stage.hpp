@@ -38,7 +38,8 @@ class DepartureStage {
   // start.
   Result<void> found(OpenedData opened, StartEnvironment& environment);
   // Writes the new cluster's directory from a directory under another server number. Call leave() next.
-  Result<void> found_from_copy(const storage::Identity& copy, node::StoredLog stored, StartEnvironment& environment);
+  Result<void> found_from_copy(const storage::DataDirectory& directory, node::StoredLog stored,
+                               StartEnvironment& environment);
   // Removes what an interrupted restore has left in a directory that now belongs to a cluster.
   Result<void> discard_restore() { return restore_.discard(); }
   // Sets RepairStats::accepted_loss.
@@ -48,7 +49,7 @@ class DepartureStage {
   Result<void> review(StartEnvironment& environment);
   Result<void> withdraw();
   Result<void> install();
-  Result<void> stage(node::StoredLog stored, StartEnvironment& environment);
+  Result<void> stage(node::StoredLog stored, bool is_file_copy, StartEnvironment& environment);
   [[nodiscard]] std::string describe() const;
 
   const StartOptions& options_;

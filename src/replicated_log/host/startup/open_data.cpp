@@ -262,7 +262,7 @@ Started<void> StartDriver::settle_copy(const storage::Plan& plan) {
     return give_new_identity(plan);
   }
   node::StoredLog stored = stored_log(*directory_, paxos::Cluster{}, inspection_.recovery);
-  const Result<void> staged = departure_.found_from_copy(directory_->identity(), std::move(stored), environment_);
+  const Result<void> staged = departure_.found_from_copy(*directory_, std::move(stored), environment_);
   return staged ? leave_cluster() : failed(staged.error());
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "replicated_log/host/disk/loss_files.hpp"
 #include "replicated_log/storage/directory/founding_file.hpp"
 #include "replicated_log/storage/snapshot/snapshots.hpp"
 #include "support/base/checksum.hpp"
@@ -143,10 +144,18 @@ bool keeps_backup_unasked(const StartOptions& options, const paxos::FoundingStat
   return !state.cluster && std::ranges::none_of(options.cluster.servers, is_other_voter);
 }
 
+bool yields_to_source(const storage::DataDirectory& directory, const paxos::FoundingState& state) {
+  return state.restore.backup && !state.restore.backup->has_given_up_source() &&
+         !read_departure(directory.disk(), directory.paths().data).value_or(std::nullopt);
+}
+
 Started<void> finish_restore(const StartOptions& options, storage::DataDirectory& directory,
                              const paxos::FoundingState& state, StartEnvironment& environment) {
   std::optional<paxos::Cluster> cluster = state.cluster;
-  if (!cluster && !keeps_backup_unasked(options, state)) {
+  // A sole voter needs no votes, but one of its observers may hold more than the backup.
+  const bool asks_observers =
+      options.cluster.report_exchange && options.cluster.servers.size() > 1 && yields_to_source(directory, state);
+  if (!cluster && (asks_observers || !keeps_backup_unasked(options, state))) {
     Started<paxos::Cluster> found = environment.find_cluster(directory, state);
     if (!found) {
       return std::unexpected(found.error());

@@ -36,6 +36,10 @@ Result<void> write_restored(const formats::ContentFormat& format, storage::Disk&
 // Whether a restored server starts from its backup at once, because it lists no other voter and has joined no cluster.
 [[nodiscard]] bool keeps_backup_unasked(const StartOptions& options, const paxos::FoundingState& state);
 
+// Whether the directory holds a backup that must not outvote newer members of its source. That is not so if the
+// operator has given them up with --set-aside, or if the server has left its cluster by the rules of.
+[[nodiscard]] bool yields_to_source(const storage::DataDirectory& directory, const paxos::FoundingState& state);
+
 // Waits until the listed voters have chosen this copy of the backup, or a cluster has admitted this server. In the
 // first case, the server becomes the only voter of a new cluster. In the second, it discards the backup and joins
 // empty.

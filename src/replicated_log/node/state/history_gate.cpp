@@ -259,6 +259,9 @@ void HistoryGate::call_roll(std::int64_t passed_us) {
     if (is_superseded_ || (core_.config().has_leases && roll_call_.age_us() < promise_us_max)) {
       verdict_.floor = raft::unbounded;
     }
+    if (is_replaced_) {
+      verdict_ = {.floor = raft::unbounded};
+    }
   }
   core_.set_vote_floor(verdict_.floor);
 }

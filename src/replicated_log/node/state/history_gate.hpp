@@ -33,6 +33,8 @@ class HistoryGate {
   // A peer knows that a copy has taken this directory's place. The server then waits for a leader, without voting
   //
   void note_superseded() { is_superseded_ = true; }
+  // Sets whether another cluster is known to have replaced this one. That has the same effect.
+  void set_replaced(bool is_replaced) { is_replaced_ = is_replaced; }
   // Call this before each message, because not every connection is reported. `process` identifies the sender's start
   // and data directory. A guest is a server that this log does not list yet, or any longer.
   void note_sender(NodeId from, std::uint64_t process, bool is_guest);
@@ -99,6 +101,7 @@ class HistoryGate {
   Term announced_{};  // The newest term in which this server has sent its standing as the leader.
   std::uint64_t sequence_ = 0;
   bool is_superseded_ = false;
+  bool is_replaced_ = false;
   bool was_in_doubt_ = false;
   // Each election timeout that a peer has reported lately, and when a peer was last known to have it.
   std::map<std::uint64_t, MonoTime> promises_;
