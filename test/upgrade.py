@@ -13,6 +13,7 @@ from harness import cases, servers, waiting
 from harness.cases import check
 from harness.cluster import Cluster, figures, synced
 from harness.cluster_load import ClusterLoad
+from harness.upgrades import HIGHEST_LEVEL, await_level
 
 ANSWERS = 300  # That each writer gets before and after a server is replaced.
 NEWER_FORMAT = 23  # docs/exit-codes.md
@@ -32,7 +33,8 @@ class Upgrade:
 
     def founded(self):
         self.cluster.start()
-        self.before = level(self.cluster.leader())
+        await_level(self.cluster, HIGHEST_LEVEL)
+        self.before = HIGHEST_LEVEL
         # A history that only the old version wrote, with snapshots of it.
         load = ClusterLoad(self.cluster, "before")
         load.go_on(4 * ANSWERS)
