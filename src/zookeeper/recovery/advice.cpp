@@ -152,12 +152,19 @@ std::string Adviser::describe_copies() const {
 }
 
 std::string Adviser::describe_observers() const {
+  if (step_.missing) {
+    return fmt::format(
+        "No leader can be elected, because server {} has reported that entry {} was committed, and no voter that is "
+        "seen has it. Do not simply restart the voters, because they would forget that, and could go on without the "
+        "write. ",
+        raw(step_.missing->from), raw(step_.missing->end.index));
+  }
   if (step_.observers.empty()) {
     return {};
   }
   return fmt::format(
       "The voters lack committed writes that an observer has, so their disks may have gone back in time. They would go "
-      "on without those writes, so let them run only while {} can answer. ",
+      "on without those writes, so start or restart them only while {} can answer. ",
       servers_named(step_.observers));
 }
 

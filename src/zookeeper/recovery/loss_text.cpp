@@ -72,6 +72,10 @@ std::string find_trace_of_loss(const ServerReports& reports, const Source& sourc
         is_behind(source.end, report.aside.value_or(DataEnd{}))) {
       return fmt::format("the files of server {} show later ones", raw(report.server));
     }
+    if (report.heard && is_behind(source.end, report.heard->end)) {
+      return fmt::format("server {} has reported that entry {} was committed", raw(report.heard->from),
+                         raw(report.heard->end.index));
+    }
   }
   const DataEnd backup = call.said.backup.value_or(DataEnd{});
   if (host::have_forked(source.end, backup)) {

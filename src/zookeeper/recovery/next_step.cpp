@@ -72,7 +72,8 @@ class Diagnosis {
   const Statements& said_;
   ServerReports reports_;  // The servers that are not gone.
   std::vector<Side> sides_;
-  std::vector<Side> observer_choice_;  // See split_at_observers().
+  std::vector<Side> observer_choice_;            // See split_at_observers().
+  std::optional<formats::HeardCommit> missing_;  // See Step::missing.
   std::optional<Source> source_;
   std::vector<formats::LoggedVoters> voter_sets_;
 };
@@ -107,6 +108,9 @@ Diagnosis::Diagnosis(const ServerReports& listed, const Statements& said)
       source_ = Source{.server = report.server, .end = report.end};
     }
   }
+  if (!is_serving()) {
+    missing_ = find_missing_commit(reports_, where([this](const ServerReport& each) { return is_member(each); }));
+  }
 }
 
 Step Diagnosis::first_step() const {
@@ -120,7 +124,8 @@ Step Diagnosis::first_step() const {
   if (!observer_choice_.empty()) {
     step.observers = observer_choice_.front().servers;
   } else if (step.kind == Kind::look || step.kind == Kind::check_mounts || step.kind == Kind::go_on) {
-    step.copies = find_copies_to_trust();
+    step.missing = missing_;
+    step.copies = missing_ ? std::vector<NodeId>() : find_copies_to_trust();
   }
   return step;
 }
@@ -213,7 +218,11 @@ std::optional<Step> Diagnosis::start_members() const {
   // After an abort, the unseen servers may be stuck at the same entry. The next step would then undo the start.
   const bool has_aborted =
       std::ranges::any_of(reports_, [](const ServerReport& report) { return report.abort.count > 0; });
-  if (!observer_choice_.empty() || (has_aborted && look())) {
+  // Voters that start now have not heard of the missing entry, and could elect a leader without it.
+  const auto is_whole = [this](const ServerReport& report) {
+    return is_member(report) && report.damage == Damage::none;
+  };
+  if (!observer_choice_.empty() || (has_aborted && look()) || (missing_ && is_logged_quorum(where(is_whole)))) {
     return std::nullopt;
   }
   const bool is_replacing = !is_serving() && source_ && source_->kind == Source::Kind::directory &&
@@ -304,7 +313,8 @@ std::optional<Step> Diagnosis::trust_quorum() const {
   const auto is_intact = [&](const ServerReport& report) {
     return runs_whole(report) && (do_all_answer || !report.is_file_copy);
   };
-  return is_logged_quorum(where(is_intact)) && !is_outvoting_barred() && !is_serving() && sides_.size() == 1
+  return is_logged_quorum(where(is_intact)) && !is_outvoting_barred() &&
+                 !find_missing_commit(reports_, where(runs_whole)) && !is_serving() && sides_.size() == 1
              ? step_for(Kind::read_log, is_intact)
              : std::nullopt;
 }

@@ -59,11 +59,13 @@ struct Step {
   // These servers have copied directories. The step is not needed if the copies are current, which only the operator
   // can know.
   std::vector<NodeId> copies{};
-  // These observers have committed writes that all voters lack. Only their answers keep the voters from going on
-  // without those writes.
+  // These observers have committed writes that all voters lack. A voter that starts while they do not answer would go
+  // on without those writes.
   std::vector<NodeId> observers{};
   // These voters are a quorum, and lack writes that `servers` have committed. So `servers` have to start before them.
   std::vector<NodeId> reverted{};
+  // A running server has heard that this entry was committed, and no voter that is seen has it.
+  std::optional<formats::HeardCommit> missing{};
 };
 
 [[nodiscard]] Step next_step(const ServerReports& reports, const Statements& said);

@@ -42,6 +42,26 @@ bool lacks_commit_of(const ServerReport& voter, const ServerReport& observer) {
   return voter.end.index < committed || voter.end.term < term;
 }
 
+std::optional<formats::HeardCommit> find_missing_commit(const ServerReports& reports,
+                                                        const std::vector<NodeId>& servers) {
+  // The log decides who votes, whatever the server lines say.
+  const auto is_logged_voter = [](const ServerReport& report) {
+    return std::ranges::any_of(report.voter_sets, [&report](const formats::LoggedVoters& voters) {
+      return std::ranges::contains(voters.members, report.server, &formats::LoggedVoter::id);
+    });
+  };
+  for (const ServerReport& listener : reports) {
+    const auto has_it = [&](NodeId id) {
+      const ServerReport& report = report_at(reports, id);
+      return is_logged_voter(report) && !is_behind(report.end, listener.heard->end);
+    };
+    if (listener.heard && std::ranges::contains(servers, listener.server) && std::ranges::none_of(servers, has_it)) {
+      return listener.heard;
+    }
+  }
+  return std::nullopt;
+}
+
 std::vector<Side> split_at_observers(const ServerReports& reports, const Side& side) {
   // Restored data shows that the operator has already chosen.
   if (side.is_serving || std::ranges::any_of(reports, &ServerReport::is_restored)) {

@@ -119,5 +119,47 @@ TEST_F(ObserverAhead, a_start_beside_an_unseen_server_says_what_it_assumes) {
   EXPECT_FALSE(ask().reason.contains("set back")) << ask().reason;
 }
 
+// The voters have heard the observer, which no longer answers.
+class ObserverHeard : public ObserverAhead {
+ protected:
+  ObserverHeard() {
+    reports[3] = {.server = NodeId{4}, .is_voter = false, .state = ServerReport::State::not_seen};
+    for (std::size_t at = 0; at < 3; ++at) {
+      reports[at].heard =
+          formats::HeardCommit{.from = NodeId{4}, .end = {.cluster = 7, .term = Term{1}, .index = Index{60}}};
+    }
+  }
+  void stop(std::size_t at) {
+    reports[at].state = ServerReport::State::stopped;
+    reports[at].heard.reset();
+  }
+};
+
+TEST_F(ObserverHeard, a_new_cluster_starts_with_a_stated_loss_once_it_is_gone_for_good) {
+  EXPECT_EQ(ask().id, "look");
+  EXPECT_TRUE(ask().reason.contains("Do not simply restart the voters")) << ask().reason;
+  said.gone = {NodeId{4}};
+  EXPECT_EQ(ask().id, "go_on");
+  EXPECT_TRUE(ask().loss.contains("Expect such writes, because server 4 has reported that entry 60")) << ask().loss;
+}
+
+TEST_F(ObserverHeard, voters_that_have_not_heard_it_are_started_only_if_one_has_the_entry) {
+  stop(1);
+  stop(2);
+  EXPECT_EQ(ask().id, "look");
+  reports[2].end = end_at(60);
+  EXPECT_EQ(ask().instructions.at(0).text, "Start server 3.");
+}
+
+TEST_F(ObserverHeard, its_log_is_the_source_even_if_it_has_not_recorded_the_commit) {
+  reports[3] = reports[0];
+  reports[3].server = reports[3].owner = NodeId{4};
+  reports[3].is_voter = false;
+  reports[3].end = end_at(60);
+  reports[3].end.ancestry.committed = Index{50};
+  stop(3);
+  EXPECT_EQ(next_step(reports, said).source.value_or(Source{}).server, NodeId{4});
+}
+
 }  // namespace
 }  // namespace quorate::recovery
