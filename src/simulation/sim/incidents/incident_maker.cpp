@@ -8,10 +8,13 @@
 namespace quorate::sim::incidents {
 
 bool IncidentMaker::make() {
-  if (!live()) {
+  if (!live() || (incident_.hung != NodeId{} && !hang_disk(site_.at(incident_.hung)))) {
     return false;
   }
   for (Machine& machine : site_.machines) {
+    if (machine.id() == incident_.hung) {
+      continue;
+    }
     if (site_.prng.chance(1, 2)) {
       machine.stop();
     }
@@ -19,7 +22,7 @@ bool IncidentMaker::make() {
     Member& member = member_of(machine);
     member.last = {.disk = machine.disk, .writes = member.is_behind ? member.last.writes : oracle_.written()};
   }
-  site_.run(1000);
+  site_.run(incident_.hung == NodeId{} ? 1000 : 8000);  // A server that still runs has to notice that it is alone.
   best_ = backed_up_;
   std::vector<std::size_t> shown =
       vector_of(site_.machines, [&](Machine& machine) { return strike(machine, fate_of(machine)); });
@@ -85,6 +88,14 @@ bool IncidentMaker::live() {
   return is_well && oracle_.write(2) && oracle_.take_lock() && oracle_.write(4) && settle();
 }
 
+bool IncidentMaker::hang_disk(Machine& machine) {
+  member_of(machine).last.writes = oracle_.written();
+  machine.member()->hang_disk();
+  const bool is_well = oracle_.write(2);
+  site_.run(1000);
+  return is_well;
+}
+
 // A voter that every quorum needs has no leader to resync from, so it goes on with a copy of its directory.
 bool IncidentMaker::resync_onto_mount_point(Machine& machine) {
   site_.run(100);
@@ -99,6 +110,10 @@ bool IncidentMaker::resync_onto_mount_point(Machine& machine) {
 
 std::size_t IncidentMaker::strike(Machine& machine, Fate fate) {
   const Member& member = member_of(machine);
+  if (machine.id() == incident_.hung) {
+    best_ = std::max(best_, member.last.writes);
+    return member.last.writes;
+  }
   const auto put = [&](const Image& image, bool is_file_copy) {
     machine.disk = image.disk;
     machine.disk.restart();

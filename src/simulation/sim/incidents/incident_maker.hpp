@@ -14,7 +14,8 @@ class IncidentMaker {
   IncidentMaker(Site& site, const Incident& incident, Oracle& oracle)
       : site_(site), incident_(incident), oracle_(oracle), members_(incident.fates.size()) {}
 
-  // Returns false if the healthy cluster has not worked. Afterwards all servers are stopped.
+  // Returns false if the healthy cluster has not worked. Afterwards all servers are stopped, except for one whose disk
+  // hangs.
   bool make();
 
  private:
@@ -31,6 +32,7 @@ class IncidentMaker {
   };
 
   bool live();
+  bool hang_disk(Machine& machine);
   bool settle() { return site_.settle(); }
   bool resync_onto_mount_point(Machine& machine);
   // Returns how many writes the visible directory had, and raises `best_` to those that survive.

@@ -108,6 +108,10 @@ void MemberProcess::turn(host::Member::Wakeup wakeup) {
       after_us(around_.scheduler.now(), std::max(turn_us, is_busy ? 0 : elapsed_us(now(), member_->next_turn(now())))));
 }
 
+void MemberProcess::run_on(host::DiskThread thread, host::Task task) {
+  (is_disk_hung_ && thread == host::DiskThread::flush ? hung_flushes_ : tasks_).push_back(std::move(task));
+}
+
 void MemberProcess::run_task() {
   host::Task task = std::move(tasks_.front());
   tasks_.pop_front();
@@ -119,7 +123,9 @@ void MemberProcess::flush_all() {
 }
 
 host::RestartReason MemberProcess::shut_down() {
-  member_->finish();
+  if (!is_disk_hung_) {
+    member_->finish();
+  }
   return member_->restart_reason();
 }
 

@@ -32,10 +32,15 @@ class MemberProcess final : private host::DiskEnvironment,
   // `on_end` is called when the member wants to stop or restart. It may destroy this object.
   MemberProcess(const Surroundings& around, const Clock& clock, const host::PeerOptions& options, host::OpenedData data,
                 tree::Tree tree, std::function<void()> on_end);
-  ~MemberProcess() override { tasks_.clear(); }
+  ~MemberProcess() override {
+    tasks_.clear();
+    hung_flushes_.clear();
+  }
 
   // Flushes the log as a clean stop does, and returns what the process would do next.
   host::RestartReason shut_down();
+  // From now on no flush of the log completes, and the process can only be killed.
+  void hang_disk() { is_disk_hung_ = true; }
   void take_snapshot() { wants_snapshot_ = true; }
   // Schedules a turn of the event loop. Call it after giving work to the front.
   void wake();
@@ -53,7 +58,7 @@ class MemberProcess final : private host::DiskEnvironment,
   void serve_clients();
 
   [[nodiscard]] WallTime wall_time() const override { return clock_.wall(around_.scheduler.now()); }
-  void run_on(host::DiskThread /*thread*/, host::Task task) override { tasks_.push_back(std::move(task)); }
+  void run_on(host::DiskThread thread, host::Task task) override;
   void run_on_loop(host::Task task) override { tasks_.push_back(std::move(task)); }
   void flush_all() override;
   [[nodiscard]] bool has_work() const override { return false; }
@@ -69,6 +74,8 @@ class MemberProcess final : private host::DiskEnvironment,
   const Clock& clock_;
   std::function<void()> on_end_;
   std::deque<host::Task> tasks_;  // The work of the disk threads, and its results for the loop.
+  std::deque<host::Task> hung_flushes_;
+  bool is_disk_hung_ = false;
   journal::Journal journal_;
   std::optional<history::Recorder> recorder_;
   std::uint64_t blocks_written_ = 0;

@@ -157,6 +157,11 @@ void ObedientOperator::follow(const Step& step, const recovery::Advice& advice, 
         site_.at(id).start();
       }
       break;
+    case Step::Kind::stop:
+      for (const NodeId id : step.servers) {
+        site_.at(id).stop();
+      }
+      break;
     case Step::Kind::accept_loss: {
       Machine& machine = site_.at(step.target);
       if (const auto done = recovery::accept_loss(site_.environment(machine.disk), machine.paths(), /*act=*/true);
@@ -245,6 +250,7 @@ Result<void> ObedientOperator::write_source(const Step& step, const host::Server
   const std::string journal = source.has_journal ? from.data + "/history" : "";
   const auto read = [this](const Result<std::string>& report) {
     oracle_.restrictions().read(report.value_or(""));
+    oracle_.judge_kept(report.value_or(""));
     return outcome_of(report);
   };
   if (source.kind != Source::Kind::backup) {

@@ -157,6 +157,7 @@ void Oracle::read_loss(std::string_view text) {
   // Without a fork or a rollback, no write that was made after the incident may be lost.
   const bool has_sides = incident_.story == Story::fork || incident_.story == Story::rollback;
   std::optional<std::int64_t> after = zxid_after(text, "any write after entry");
+  promised_ = after;
   if (has_sides && text.contains("that are only in the data of")) {
     after = std::min(after.value_or(INT64_MAX), zxid_after(text, "writes after zxid").value_or(0));
   }
@@ -165,6 +166,17 @@ void Oracle::read_loss(std::string_view text) {
     writes_[at].is_announced = writes_[at].is_announced || writes_[at].zxid > *after;
   }
   restrictions_.note_commands(text);
+}
+
+// Only a command's first run is judged, because a repeated one finds other data than the doctor has seen.
+void Oracle::judge_kept(std::string_view report) {
+  const std::optional<std::int64_t> promised = std::exchange(promised_, std::nullopt);
+  const std::optional<std::int64_t> kept = zxid_after(report, " znodes, as of ");
+  if (promised && kept && site_.judges.checks("R-430") && *kept < *promised) {
+    site_.judges.violate("R-430", fmt::format("the doctor has promised the data up to zxid {:#x}, but its step keeps "
+                                              "it only up to {:#x}",
+                                              *promised, *kept));
+  }
 }
 
 void Oracle::judge_backup(std::string_view text) {

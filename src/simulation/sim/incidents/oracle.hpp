@@ -4,6 +4,7 @@
 // writes were acknowledged, which of them each disk was left with, and the bytes on all disks, including those that are
 // not mounted.
 
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -36,6 +37,8 @@ class Oracle {
   void note_intervention() { has_intervened_ = true; }
   // Reads what a step says that it loses. Call this before the step is carried out.
   void read_loss(std::string_view text);
+  // Checks that the report of the step's command shows all the data that read_loss() was promised.
+  void judge_kept(std::string_view report);
   // Checks what the doctor says of the backup while the cluster serves and no step is left.
   void judge_backup(std::string_view text);
   // Checks the serving cluster at the end.
@@ -66,6 +69,7 @@ class Oracle {
   std::vector<std::size_t> shown_;
   std::set<std::string> on_disks_;
   bool has_announced_ = false;
+  std::optional<std::int64_t> promised_;  // The last zxid that the present step is to keep.
   std::size_t lost_ = 0;
   bool has_intervened_ = false;
   bool has_lost_unasked_ = false;

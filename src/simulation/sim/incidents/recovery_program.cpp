@@ -40,6 +40,12 @@ Incident incident_of(std::uint64_t seed) {
     incident.voters = prng.chance(1, 4) ? 1 : 3;
     incident.fates.assign(incident.voters, Fate::old_copy);
     incident.fates.push_back(Fate::intact);
+  } else if (seed % 28 == 10) {  // One voter's disk hangs, and then the other voters are lost.
+    incident.voters = 3;
+    incident.hung = NodeId{1 + prng.below(3)};
+    incident.fates.assign(3, Fate::gone);
+    incident.fates[raw(incident.hung) - 1] = Fate::intact;
+    incident.fates.resize(prng.chance(1, 4) ? 3 : 4, Fate::intact);
   } else if (seed % 7 >= 4) {
     incident.story = seed % 7 == 6 ? Story::harmless : Story::fork;
     incident.has_trials = false;
@@ -78,6 +84,7 @@ std::string describe_incident(const Incident& incident) {
   const std::string text =
       list_of(incident.fates, [&](const Fate fate) { return fate_names.at(std::to_underlying(fate)); });
   return text + (incident.fates.size() > incident.voters ? " (observer)" : "") +
+         (incident.hung == NodeId{} ? "" : "; the intact voter's disk hangs") +
          (incident.is_guarded ? "; db.autocreate=false" : "") +
          (incident.groups.empty() ? "" : "; " + formats::describe_groups(incident.groups));
 }

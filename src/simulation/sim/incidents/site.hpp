@@ -43,6 +43,8 @@ struct Incident {
   bool has_trials = false;
   QuorumGroups groups = {};
   Story story = Story::fates;
+  // This voter's disk hangs before the last writes. Its server keeps running, and has them only in memory.
+  NodeId hung{};
 
   [[nodiscard]] QuorumSystem quorums() const;
 };

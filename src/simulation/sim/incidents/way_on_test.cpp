@@ -231,6 +231,40 @@ TEST(ObedientOperator, a_repair_keeps_the_restrictions_that_only_the_journal_has
   EXPECT_GT(carried, 0U);
 }
 
+TEST(ObedientOperator, keeps_what_the_doctor_promises_beside_a_hung_disk) {
+  std::size_t stops = 0;
+  Plan plan;
+  for (plan.seed = 7010; plan.seed < 7300; plan.seed += 28) {
+    const Report report = run_incident(plan, nullptr);
+    ASSERT_FALSE(report.violation) << "seed " << plan.seed << ": " << report.violation->words;
+    stops += report.goals.count("step stop");
+  }
+  EXPECT_GT(stops, 0U);
+}
+
+TEST(ObedientOperator, a_rescue_reports_no_loss_that_the_journal_has_made_good) {
+  const Incident incident{.fates = {Fate::damaged_in_middle}, .voters = 1, .is_standalone = true};
+  std::size_t complete = 0;
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    Site site(incident, seed, nullptr);
+    Oracle oracle(site, incident);
+    ASSERT_TRUE(IncidentMaker(site, incident, oracle).make());
+    Machine& machine = site.machines.front();
+    if (machine.disk.count("data/history/") == 0) {
+      continue;
+    }
+    const Result<std::string> report =
+        recovery::rescue(site.environment(machine.disk), {.from = machine.paths(),
+                                                          .to = {.paths = machine.paths(), .sets_aside = true},
+                                                          .journal = "data/history",
+                                                          .act = true});
+    ASSERT_TRUE(report) << report.error().message;
+    EXPECT_FALSE(report->contains("unknown number")) << *report;
+    complete += report->contains("lost: nothing") ? 1U : 0U;
+  }
+  EXPECT_GT(complete, 0U);
+}
+
 TEST(ObedientOperator, holds_in_a_sample_of_incidents) {
   Plan plan;
   for (plan.seed = 1; plan.seed <= 200; ++plan.seed) {
