@@ -50,6 +50,22 @@ std::string report_command(const std::string& config_file, NodeId server) {
                      config_file.empty() ? "zoo.cfg" : shell_word(config_file), raw(server));
 }
 
+// Returns the path that the configuration file probably has on the host of `unseen`, or FILE. Another server's path is
+// no guide if the two share a host, if the path has that server's number or name in it, or if the known paths differ.
+std::string guess_config_file(const ServerReports& reports, const ServerReport& unseen) {
+  std::string path;
+  for (const ServerReport& report : reports) {
+    const std::string& file = report.config_file;
+    const bool is_its_own = report.host == unseen.host || file.contains(std::to_string(raw(report.server))) ||
+                            (!report.host.empty() && file.contains(report.host.substr(0, report.host.find('.'))));
+    if (!file.empty() && (is_its_own || (!path.empty() && path != file))) {
+      return "FILE";
+    }
+    path = file.empty() ? path : file;
+  }
+  return path;
+}
+
 std::string describe_side(const Side& side) {
   return fmt::format("the data of {} (cluster {}{}), which ends at {}{}", servers_named(side.servers),
                      hex_digits(side.end.cluster).substr(0, 8), side.is_serving ? ", serving" : "",
@@ -117,6 +133,11 @@ Advice Adviser::advise() {
   explain();
   advice_.reason = describe_abort() + describe_copies() + describe_observers() + advice_.reason;
   explain_unused_data();
+  if (step_.kind == Step::Kind::look || step_.kind == Step::Kind::check_network || step_.kind == Step::Kind::read_log) {
+    advice_.reason += quote_logs(reports_, step_.servers);
+  } else if (const std::string stray = describe_stray(reports_); !stray.empty() && !step_.cause) {
+    append_item(advice_.reason, stray, "\n");
+  }
   return advice_;
 }
 
@@ -231,6 +252,9 @@ void Adviser::explain() {
       break;
     case Step::Kind::remove_cause:
       remove_cause();
+      if (step_.cause && step_.cause->kind == KnownCause::Kind::removed) {
+        return;  // The same question on this host would get the same answer.
+      }
       break;
     case Step::Kind::start:
       advice_.reason = describe_start();
@@ -247,7 +271,7 @@ void Adviser::explain() {
       advice_.reason =
           step_.abort ? "Another server has applied that entry, so compare their releases, settings and free memory."
                       : fmt::format("The data does not explain why {} cannot serve, so do not change it.", servers_);
-      say(fmt::format("Read the log of {}, and remove the cause that it names.", servers_));
+      say(fmt::format("Remove the cause that the log of {} names.", servers_));
       break;
     case Step::Kind::list_members:
       advice_.reason =
@@ -276,6 +300,10 @@ void Adviser::explain() {
 }
 
 void Adviser::remove_cause() {
+  if (step_.cause) {
+    advice_.reason = step_.cause->problem;
+    return say(step_.cause->remedy);
+  }
   const ServerReport& report = report_at(reports_, step_.servers.front());
   advice_.reason = fmt::format("Server {} cannot work: {}.", raw(report.server), report.obstacle);
   say(
@@ -308,21 +336,24 @@ void Adviser::look() {
       "There is no answer from {}, whose data may matter. If that is only a network fault or a host that is down, put "
       "it right first.",
       servers_);
-  const auto known =
-      std::ranges::find_if(reports_, [](const ServerReport& report) { return !report.config_file.empty(); });
   Invocation next = call_;
   for (const NodeId id : step_.servers) {
     const std::string file = fmt::format("server-{}.json", raw(id));
+    const std::string config_file = guess_config_file(reports_, report_at(reports_, id));
     advice_.instructions.push_back(
         {.server = id,
-         .text = fmt::format("On {}, as the server's user and with that server's configuration file, run this, and "
+         .text = fmt::format("On {}, as the server's user and with that server's configuration file{}, run this, and "
                              "copy the result here:",
-                             place_of(report_at(reports_, id))),
-         .command = report_command(known == reports_.end() ? "" : known->config_file, id)});
+                             place_of(report_at(reports_, id)), config_file == "FILE" ? " as FILE" : ""),
+         .command = report_command(config_file, id)});
     std::erase(next.report_files, file);
     next.report_files.push_back(file);
   }
-  say("Ask again. For a server N that is gone for good with its data, write --gone N in place of its --rows:",
+  const bool do_all_run =
+      std::ranges::all_of(step_.servers, [this](NodeId id) { return is_known_to_run(reports_, id); });
+  say(do_all_run
+          ? "Ask again:"
+          : "Ask again. For a server N that is gone for good with its data, write --gone N in place of its --rows:",
       command_of(next));
 }
 
@@ -371,8 +402,16 @@ void Adviser::choose() {
       "still be read. Take the first, unless you have set the voters back on purpose.";
   constexpr std::string_view after_fork =
       "The servers hold different histories, and each may have acknowledged writes that the others lack. They cannot "
-      "be merged. The one that you do not keep is set aside, and can still be read. If in doubt, take the first.";
+      "be merged. The one that you do not keep is set aside, and can still be read.";
   advice_.reason = step_.observers.empty() ? after_fork : beside_observer;
+  if (const auto rival = std::ranges::find_if(step_.sides, &Side::rivals_serving); rival != step_.sides.end()) {
+    advice_.reason += fmt::format(
+        " The first serves clients now, but the data of {} has a longer log, or was meant to replace it. Neither is a "
+        "safe default, so find out which one your applications need.",
+        servers_named(rival->servers));
+  } else if (step_.observers.empty()) {
+    advice_.reason += " If in doubt, take the first.";
+  }
   for (const Side& side : step_.sides) {
     Invocation next = call_;
     next.said.kept = side.best;

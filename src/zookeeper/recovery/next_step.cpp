@@ -209,6 +209,9 @@ std::optional<Step> Diagnosis::wait() const {
 }
 
 std::optional<Step> Diagnosis::remove_obstacle() const {
+  if (const std::optional<KnownCause> cause = find_known_cause(reports_, said_.gone, said_.kept)) {
+    return Step{.kind = Kind::remove_cause, .servers = cause->servers, .cause = cause};
+  }
   return step_for(Kind::remove_cause, [](const ServerReport& report) { return !report.obstacle.empty(); });
 }
 

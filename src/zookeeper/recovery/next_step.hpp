@@ -12,6 +12,7 @@
 #include <optional>
 #include <vector>
 
+#include "zookeeper/recovery/known_causes.hpp"
 #include "zookeeper/recovery/sources.hpp"
 
 namespace quorate::recovery {
@@ -28,7 +29,7 @@ struct Step {
   enum class Kind : std::uint8_t {
     none,
     wait,
-    remove_cause,  // The reports of `servers` name an obstacle.
+    remove_cause,  // The reports of `servers` name an obstacle, or `cause` is set.
     start,
     look,           // Get the reports of `servers` on their hosts, or declare them gone.
     check_network,  // `servers` run, but do not reach another running server.
@@ -64,6 +65,7 @@ struct Step {
   std::vector<NodeId> observers{};
   // These voters are a quorum, and lack writes that `servers` have committed. So `servers` have to start before them.
   std::vector<NodeId> reverted{};
+  std::optional<KnownCause> cause{};
   // A running server has heard that this entry was committed, and no voter that is seen has it.
   std::optional<formats::HeardCommit> missing{};
 };

@@ -270,7 +270,17 @@ TEST_F(Reports, a_restore_to_a_point_in_time_is_kept) {
   EXPECT_EQ(next_step(reports, said).source.value_or(Source{}).end, reports[1].end);
   reports[0].state = reports[2].state = ServerReport::State::serving;
   ASSERT_EQ(kind(), choose);
-  EXPECT_EQ(next_step(reports, said).sides.front().best, NodeId{2});
+  EXPECT_TRUE(next_step(reports, said).sides.front().is_serving) << "the restore may be a rehearsal (R-470)";
+  EXPECT_TRUE(advise(reports, next_step(reports, said), {}).reason.contains("take the first"));
+}
+
+TEST_F(Reports, a_longer_log_beside_a_serving_quorum_leaves_no_default) {
+  reports[0].state = reports[1].state = ServerReport::State::serving;
+  reports[2].end = {.cluster = 8, .term = Term{2}, .index = Index{900}, .zxid = 900};
+  const Step step = next_step(reports, said);
+  ASSERT_EQ(step.kind, choose);
+  EXPECT_TRUE(step.sides.front().is_serving);
+  EXPECT_FALSE(advise(reports, step, {}).reason.contains("take the first"));
 }
 
 TEST_F(Reports, voters_that_are_not_listed_may_still_serve) {

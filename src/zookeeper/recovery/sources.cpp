@@ -184,6 +184,11 @@ std::vector<Side> find_sides(const ServerReports& reports) {
       sides.insert(place, std::move(side));
     }
   }
+  // A restore that stands beside a serving quorum may be a rehearsal, so it is no reason to doubt that quorum.
+  if (std::ranges::any_of(sides, &Side::is_serving) && !sides.front().is_serving) {
+    sides.front().rivals_serving = !sides.front().is_set_back;
+    std::ranges::stable_partition(sides, &Side::is_serving);
+  }
   return sides;
 }
 

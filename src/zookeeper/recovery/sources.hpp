@@ -33,10 +33,13 @@ struct Side {
   std::optional<DataEnd> origin{};  // The data from which this side's cluster was started, if that is known.
   bool is_serving = false;
   bool is_set_back = false;  // See is_set_back_on_purpose().
+  // It does not serve, but has a longer log than the side that does, or was started to replace it. The doctor then
+  // recommends neither.
+  bool rivals_serving = false;
 };
 
-// Returns the sides, with the one that is most worth keeping first. Data from which another side was started, and which
-// has nothing more, is no side.
+// Returns the sides, with those that serve first, and then by how much they are worth keeping. Data from which
+// another side was started, and which has nothing more, is no side.
 [[nodiscard]] std::vector<Side> find_sides(const ServerReports& reports);
 
 // Returns the source with the most writes among the directories of `side`, their journals, the data that is set aside,

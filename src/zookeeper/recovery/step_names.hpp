@@ -23,7 +23,9 @@ struct StepName {
     case wait:
       return {"wait", "Wait, because servers are making progress."};
     case remove_cause:
-      return {"remove_cause", "Remove a cause outside the data, such as a full disk or a wrong owner."};
+      return {"remove_cause",
+              "Remove a cause outside the data, such as a full disk, a wrong owner, swapped volumes, an id that two "
+              "machines use, or a release that is too old."};
     case start:
       return {"start", "Start stopped servers."};
     case stop:
@@ -33,7 +35,8 @@ struct StepName {
     case check_network:
       return {"check_network", "Find out why running servers do not reach each other."};
     case read_log:
-      return {"read_log", "Read a server's log, because its data does not explain why it waits."};
+      return {"read_log",
+              "A server's data does not explain why it waits. The step quotes what its log says about that."};
     case check_mounts:
       return {"check_mounts", "Look for a missing volume, for data that a mount hides, or for a changed `dataDir`."};
     case list_members:

@@ -195,6 +195,7 @@ class PeerTable {
   [[nodiscard]] paxos::Seats strangers() const;
   // Use these only to iterate. Do not insert or erase elements.
   [[nodiscard]] std::map<NodeId, Neighbour>& neighbours() { return neighbours_; }
+  [[nodiscard]] const std::map<NodeId, Neighbour>& neighbours() const { return neighbours_; }
   [[nodiscard]] std::map<std::uint32_t, Link>& links() { return links_; }
 
   // Adds a new connection. Returns null if the transport cannot watch it.
