@@ -183,6 +183,20 @@ class JaasParser {
     token_ = {.kind = is_word ? JaasToken::Kind::word : JaasToken::Kind::sign,
               .text = std::string(rest_.substr(0, static_cast<std::size_t>(length)))};
     skip(token_.text.size());
+    reject_slip();
+  }
+
+  // Java takes pasted spaces and quotes for letters. They would silently become part of a section's name, a user or a
+  // password.
+  void reject_slip() {
+    const auto has = [this](std::string_view part) { return token_.text.contains(part); };
+    if (token_.is('#')) {
+      reject("a comment must begin with // and not with #");
+    } else if (has("\u00A0") || has("\u200B") || has("\u202F")) {
+      reject("there is a no-break space or another invisible character; replace it by a plain space");
+    } else if (has("\u2018") || has("\u2019") || has("\u201C") || has("\u201D")) {
+      reject("there are typographic quotes; replace them by plain double quotes");
+    }
   }
 
   void read_quoted() {

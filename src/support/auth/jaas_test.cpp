@@ -54,6 +54,17 @@ TEST(Jaas, errors_name_the_line_and_quote_nothing) {
   }
 }
 
+TEST(Jaas, slips_are_named) {
+  for (const auto& [text, slip] : {std::pair("Server\u00A0{ M required; };", "no-break space"),
+                                   std::pair("S { M required user_bob=\u201Cx\u201D; };", "typographic quotes"),
+                                   std::pair("S { M required p=\"x\"; # bob\n};", "must begin with //")}) {
+    const auto file = parse_jaas(text);
+    ASSERT_FALSE(file) << text;
+    EXPECT_THAT(file.error().message, HasSubstr(slip));
+  }
+  EXPECT_EQ(jaas_value("\"#\u00A0\u201C\""), "#\u00A0\u201C");
+}
+
 TEST(Jaas, files_that_cannot_be_used_are_named) {
   EXPECT_EQ(load_jaas("/nonexistent/jaas.conf").error().code, ErrorCode::not_found);
   EXPECT_THAT(load_jaas("/").error().message, HasSubstr("cannot read the JAAS file /"));

@@ -19,7 +19,7 @@
 #include "programs/cli/migrate/forwarder.hpp"
 #include "programs/server/config/config.hpp"
 #include "programs/server/config/migration_config.hpp"
-#include "programs/server/config/properties.hpp"
+#include "programs/server/startup/running_zookeeper.hpp"
 #include "replicated_log/host/posix/true_random.hpp"
 #include "replicated_log/storage/posix_disk.hpp"
 #include "support/base/text.hpp"
@@ -39,18 +39,6 @@ struct LocalServer {
   net::Descriptor lock;
   server::ZooKeeperFile file;
 };
-
-migrate::ServerDirectories directories_in(const std::string& path) {
-  const Result<std::vector<server::Property>> properties =
-      server::parse_properties(server::read_config_file(path).value_or(""));
-  migrate::ServerDirectories named;
-  for (const server::Property& property : properties.value_or(std::vector<server::Property>())) {
-    named.data = property.key == "dataDir" ? property.value : named.data;
-    named.log = property.key == "dataLogDir" ? property.value : named.log;
-  }
-  named.log = named.log.empty() ? named.data : named.log;
-  return named;
-}
 
 Result<LocalServer> find_local_server(const Options& given) {
   constexpr std::size_t myid_bytes_max = 4096;
@@ -88,7 +76,7 @@ Result<LocalServer> find_local_server(const Options& given) {
                                  .stop_command = given.stop_command,
                                  .read_ensemble = read_ensemble,
                                  .say = say,
-                                 .directories_in = directories_in},
+                                 .directories_in = server::zookeeper_directories_in},
                      .lock = std::move(lock),
                      .file = std::move(*file)};
 }
@@ -350,7 +338,7 @@ int run_seal(const Options& options) {
 }
 
 int run_unseal(const Options& options) {
-  const migrate::ServerDirectories named = directories_in(options.config);
+  const migrate::ServerDirectories named = server::zookeeper_directories_in(options.config);
   const std::string data(trimmed(named.data));
   const migrate::ImportSeal import_seal(data, std::string(trimmed(named.log)));
   const auto live_seal = migrate::read_seal_files(data + "/version-2");

@@ -197,7 +197,10 @@ class Reader {
                     std::string(setting.name) + " was already set at " + earlier->origin + "; the last one wins");
     }
     const ValueReading parsed = read_value(setting, value);
-    const std::string complaint = std::string(setting.name) + ": " + parsed.complaint;
+    const std::string_view slip = setting.kind == Kind::secret ? std::string_view() : find_slip(value);
+    // A complaint quotes the value, which shows every slip except an invisible one.
+    const std::string complaint = std::string(setting.name) + ": " + parsed.complaint +
+                                  (slip.contains("invisible") ? "; it has " + std::string(slip) : "");
     if (!parsed.text && !ignores_invalid_value(setting, source)) {
       reading_.error(origin, complaint);
       malformed_.insert(setting.name);
@@ -210,6 +213,9 @@ class Reader {
     }
     if (!parsed.complaint.empty()) {
       reading_.warn(origin, complaint);
+    } else if (!slip.empty() && setting.effect == Effect::active && setting.name != "admin.clusterName") {
+      reading_.warn(origin, std::string(setting.name) + " has " + std::string(slip) +
+                                ", which counts as part of the value, as in ZooKeeper");
     }
     values_.set(setting, GivenValue{.text = *parsed.text, .origin = origin});
     judge_effect(setting, value, origin);

@@ -21,6 +21,12 @@ const Setting& setting_named(std::string_view name) {
   return *setting;
 }
 
+// Text that is pasted from a web page or a chat often has one of these.
+bool has_invisible_space(std::string_view text) {
+  constexpr auto spaces = std::to_array<std::string_view>({"\u00A0", "\u2007", "\u200B", "\u202F", "\u2060", "\uFEFF"});
+  return std::ranges::any_of(spaces, [text](std::string_view space) { return text.contains(space); });
+}
+
 ValueReading read_integer_value(const Setting& setting, const std::string& value) {
   const std::optional<std::int64_t> number = parse_integer(value, setting.kind == Kind::lenient_integer);
   if (!number) {
@@ -79,6 +85,22 @@ std::string_view meant_value(std::string_view text) {
     text = trimmed(text.substr(1, text.size() - 2));
   }
   return text;
+}
+
+std::string_view find_slip(std::string_view text) {
+  if (has_invisible_space(text)) {
+    return "a no-break space or another invisible character in its value";
+  }
+  constexpr auto comments = std::to_array<std::string_view>({" #", "\t#", "# ", " //", "\t//", "// ", " !", " ;"});
+  if (std::ranges::any_of(comments, [text](std::string_view start) { return text.contains(start); })) {
+    return "a comment after its value";
+  }
+  constexpr auto quotes = std::to_array<std::string_view>({"\"", "'", "\u2018", "\u2019", "\u201C", "\u201D"});
+  if (std::ranges::any_of(
+          quotes, [text](std::string_view quote) { return text.starts_with(quote) || text.ends_with(quote); })) {
+    return "quotes around its value";
+  }
+  return text.ends_with(';') ? "a semicolon after its value" : "";
 }
 
 std::optional<bool> meant_boolean(std::string_view text) {

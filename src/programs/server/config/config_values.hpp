@@ -24,6 +24,9 @@ std::optional<double> parse_fraction(std::string_view text);
 // Strips quotes, a trailing comment and a semicolon, which users of other file formats may not intend as part of the
 // value.
 std::string_view meant_value(std::string_view text);
+// Returns words such as "a comment after its value" if `text` has something that a properties file keeps as part of the
+// value, although the writer probably did not mean that. Otherwise it returns an empty text.
+std::string_view find_slip(std::string_view text);
 // Returns the intended meaning of a value such as `yes`, `"off"` or `1 # comment`, or nullopt if it is unclear.
 std::optional<bool> meant_boolean(std::string_view text);
 // Whether the server treats this value of an on/off setting as on.

@@ -6,12 +6,14 @@
 #include <fmt/format.h>
 #include <system_error>
 #include <thread>
+#include <unistd.h>
 #include <utility>
 #include <vector>
 
 #include "programs/server/process/logging.hpp"
 #include "programs/server/process/process_facts.hpp"
 #include "programs/server/startup/import_report.hpp"
+#include "programs/server/startup/running_zookeeper.hpp"
 #include "programs/server/startup/stored_state.hpp"
 #include "replicated_log/host/posix/true_random.hpp"
 #include "replicated_log/host/startup/open_data.hpp"
@@ -123,16 +125,28 @@ std::optional<Error> refuse_other_spelling(const Config& config, storage::Disk& 
   return std::nullopt;
 }
 
-// Whether ZooKeeper still has its log open. One that has just been killed gets some time to exit.
-bool is_zookeeper_running(const Config& config) {
+// Returns an error if ZooKeeper still runs on these directories. One that has just been killed gets some time to exit.
+std::optional<Error> refuse_running_zookeeper(const Config& config) {
   constexpr int looks_max = 30;
+  constexpr std::uint16_t standard_client_port = 2181;
+  const storage::Paths paths = paths_of(config);
+  ZooKeeperSearch search{.directories = {.data = paths.data, .log = paths.log},
+                         .ports = {config.port, standard_client_port},
+                         .own_user = ::geteuid()};
+  if (const formats::ServerLine* own = config.cluster.find(config.node)) {
+    search.ports.push_back(own->addresses.front().election_port);
+  }
+  std::string sign;
   for (int look = 0; look < looks_max; ++look) {
-    if (!migrate::has_log_writer(paths_of(config).log).value_or(false)) {
-      return false;
+    sign = migrate::has_log_writer(paths.log).value_or(false)
+               ? fmt::format("ZooKeeper is still writing its log in {}: stop it and import again", paths.log)
+               : find_running_zookeeper(search);
+    if (sign.empty()) {
+      return std::nullopt;
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
-  return true;
+  return Error{ErrorCode::busy, sign + ". For a rehearsal, use copies of both dataDir and dataLogDir"};
 }
 
 // Returns an error if ZooKeeper has run here, but neither snapshots nor logs are found. ZooKeeper 3.4 keeps all data in
@@ -387,10 +401,8 @@ class Importer {
   }
 
   Result<void> write() {
-    if (is_zookeeper_running(config_)) {
-      return failure(ErrorCode::busy, fmt::format("ZooKeeper is still writing its log in {}: stop it and import again. "
-                                                  "For a rehearsal, use copies of both dataDir and dataLogDir",
-                                                  paths_of(config_).log));
+    if (const std::optional<Error> refusal = refuse_running_zookeeper(config_)) {
+      return std::unexpected(*refusal);
     }
     const Result<migrate::Source> now = open_zookeeper_source(config_);
     if (!now || now->fingerprint != source_.fingerprint) {

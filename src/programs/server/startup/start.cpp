@@ -21,6 +21,7 @@
 #include "programs/server/process/worker.hpp"
 #include "programs/server/startup/import.hpp"
 #include "programs/server/startup/import_stage.hpp"
+#include "programs/server/startup/lasting_place.hpp"
 #include "programs/server/startup/stored_state.hpp"
 #include "replicated_log/host/posix/peer_start.hpp"
 #include "replicated_log/host/posix/true_random.hpp"
@@ -53,9 +54,15 @@ bool is_prepared(storage::Disk& disk, const std::string& directory) {
                              [&](const char* name) { return disk.exists(directory + "/" + name).value_or(false); });
 }
 
-// Returns an error if a directory is missing and must not be created, belongs to `quorate up`, or fails the checks for
-// an import.
+// Returns an error if a directory is in an unsafe place, is missing and must not be created, belongs to `quorate up`,
+// or fails the checks for an import.
 std::optional<Error> refuse_place(const Config& config, storage::Disk& disk) {
+  const storage::Paths paths = paths_of(config);
+  if (std::optional<Error> unsafe = refuse_unsafe_place("dataDir", paths.data).or_else([&paths] {
+        return paths.log == paths.data ? std::nullopt : refuse_unsafe_place("dataLogDir", paths.log);
+      })) {
+    return unsafe;
+  }
   if (!config.create_directories) {
     for (const std::string* path : {&config.data_directory, &config.log_directory}) {
       if (!is_prepared(disk, *path)) {

@@ -11,6 +11,7 @@
 #include "programs/server/config/client_tls_config.hpp"
 #include "programs/server/config/loop_config.hpp"
 #include "programs/server/startup/import.hpp"
+#include "programs/server/startup/lasting_place.hpp"
 #include "programs/server/startup/start.hpp"
 #include "replicated_log/storage/posix_disk.hpp"
 #include "support/net/address.hpp"
@@ -50,6 +51,13 @@ class StartChecker {
 
   // A start creates missing directories, so this checks the nearest ancestor that exists.
   void check_directory(const char* setting, const std::string& directory) {
+    // The unit's private directories are not mounted here, but the packaged unit is known to use this file.
+    if (config_.file == "/etc/quorate/zoo.cfg" && is_in_temporary_folder(directory)) {
+      report(Finding::Severity::warning, setting,
+             fmt::format("quorate.service would erase {} at each stop (PrivateTmp), so there serve exits with 3; "
+                         "choose a directory in /var/lib/quorate",
+                         directory));
+    }
     std::error_code error;
     std::filesystem::path path = std::filesystem::absolute(directory, error);
     while (path.has_relative_path() && !std::filesystem::exists(path, error)) {
