@@ -8,6 +8,8 @@ import subprocess
 from harness import cases, protocol, servers, waiting, web
 from harness.cases import check, same
 from harness.cluster import Cluster, figures, have_the_same, role, running, synced
+from harness.doctor import doctor
+from harness.full_disk import FullDisk, may_mount
 from harness.machine import SYNC_FAILS, SYNC_HANGS, SYNC_WORKS, Machine
 
 CREATE = protocol.OPCODES["create"]
@@ -121,6 +123,50 @@ def crash_ahead_of_the_disk(options):
             again = protocol.opened(ahead.port).exists("/n49")
             same((again.error, again.zxid >= seen.zxid), (0, True), "the last acknowledged write, after the restart")
             have_the_same(cluster, "/")
+
+
+def the_doctor_sees_only_what_is_flushed(options):
+    """R-313, R-430: a server's row does not show the writes that it has only in memory."""
+    with three(options) as (cluster, machines):
+        leader = cluster.leader()
+        hung = cluster.followers(leader)[0]
+        writer = synced(hung)
+        await_flushes(cluster)
+        machines[hung].set_disk(SYNC_HANGS)
+        zxids = [writer.create(f"/n{number}").zxid for number in range(20)]
+        rows = json.loads(doctor(options, hung, "--json").stdout)["rows"]
+        own = next(row for row in rows if row["server"] == str(hung.number))
+        check(int(own["zxid"], 16) < zxids[1], own)
+
+
+def ahead_on_a_full_log_volume(options):
+    """R-313, R-902: the flush waits for space that only a snapshot can free, and the snapshot for that flush."""
+    cluster, volume = Cluster(options, settings={"preAllocSize": "1024"}), FullDisk(300)
+    small = cluster.members[3]
+    small.settings.update(dataLogDir=str(volume.mount / "log"), electionPriority="1")
+    machine = Machine(small)
+    with contextlib.closing(volume), running(cluster):
+        cluster.leader()
+        writer, reader = synced(cluster.members[1]), synced(small)
+        same(writer.create("/a").error, 0, "a create")
+        for _ in range(20):
+            same(writer.set("/a", bytes(500_000)).error, 0, "a set")
+        written = int(figures(cluster.members[1])["log_commit_index"])
+        waiting.until(lambda: int(figures(small)["log_durable_index"]) >= written, 30, "the log is flushed")
+        machine.set_disk(SYNC_HANGS)
+        try:
+            for _ in range(10):
+                last = writer.set("/a", bytes(500_000))
+            waiting.until(lambda: reader.exists("/a").zxid >= last.zxid, 30, "the server is ahead of its disk")
+            volume.fill()
+        finally:
+            machine.set_disk(SYNC_WORKS)
+
+        def has_flushed():
+            with contextlib.suppress(OSError, KeyError, protocol.Closed):
+                return int(figures(small)["log_durable_index"]) >= written + 10
+
+        waiting.until(has_flushed, 30, "the server frees its volume", every=0.2)
 
 
 def all_disks_turn_slow(options):
@@ -237,8 +283,12 @@ def main():
     report = cases.Report(options.only)
     for case in (no_disk_call_on_the_loop, follower_flush_stalls, crash_ahead_of_the_disk, all_disks_turn_slow,
                  leader_flush_exceeds_sync_limit, one_disk_stays_behind, overwrites_fail_everywhere,
-                 directories_have_no_fsync):
+                 directories_have_no_fsync, the_doctor_sees_only_what_is_flushed):
         report.run(case.__name__.replace("_", " "), case, options)
+    if may_mount():
+        report.run("ahead on a full log volume", ahead_on_a_full_log_volume, options)
+    else:
+        report.not_tested("ahead on a full log volume", "it needs mounts, and so root")
     report.finish()
 
 

@@ -327,8 +327,8 @@ void Adviser::stop() {
         "\n");
   }
   say("If you can make that disk work while the server runs, do so, and skip the stop. That keeps those entries.");
-  say(fmt::format("Stop {}, with SIGKILL if necessary. If its disk stays unusable, add{} below.", servers_,
-                  flag_with_ids("--gone", step_.servers)));
+  say(fmt::format("Stop {}, with SIGKILL if necessary. If its disk stays unusable, ask on another host with{}.",
+                  servers_, flag_with_ids("--gone", step_.servers)));
 }
 
 void Adviser::look() {
