@@ -45,9 +45,17 @@ std::string describe_holder(NodeId holder, const raft::Configuration& configurat
   }
   return fmt::format(
       "no leader can be elected, because only server {0} has the newest writes, and it is an observer. The voters that "
-      "run lack committed writes, so their disks may have gone back in time. Keep server {0} running, because they "
-      "would otherwise go on without those writes. Start any other voter, and run quorate doctor",
+      "run lack committed writes, so their disks may have gone back in time. Do not restart them while server "
+      "{0} is down, because they would then go on without those writes. Start any other voter, and run quorate doctor",
       raw(holder));
+}
+
+// Members of the library have no doctor.
+std::string describe_silent_holder(NodeId holder, bool has_doctor) {
+  return fmt::format(
+      "no leader can be elected, because server {0} has reported committed writes, and no server that answers now has "
+      "them. Start server {0} and any other voter. A restart of this server makes it forget those writes, so {1}",
+      raw(holder), has_doctor ? "run quorate doctor instead" : "restart the voters only if that data is lost for good");
 }
 
 paxos::FoundingState member_of(const paxos::Cluster& cluster) {
@@ -393,6 +401,9 @@ void PeerService::tell_withheld_vote(MonoTime now) {
     warn_of_vote_ = after_ms(now, patience_timeouts * options_.cluster.election_ms);
   } else if (now >= *warn_of_vote_) {
     warn_of_vote_ = after_ms(now, difference_patience_ms);
+    if (awaited.empty() && verdict.is_holder_silent) {
+      return warn_of_wait(describe_silent_holder(verdict.holder, options_.cluster.report_exchange != nullptr));
+    }
     warn_of_wait(
         awaited.empty()
             ? describe_holder(verdict.holder, node_.core().configuration())

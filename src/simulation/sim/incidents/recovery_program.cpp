@@ -40,6 +40,7 @@ Incident incident_of(std::uint64_t seed) {
     incident.voters = prng.chance(1, 4) ? 1 : 3;
     incident.fates.assign(incident.voters, Fate::old_copy);
     incident.fates.push_back(Fate::intact);
+    incident.silences_observer = seed % 2 == 0;
   } else if (seed % 28 == 10) {  // One voter's disk hangs, and then the other voters are lost.
     incident.voters = 3;
     incident.hung = NodeId{1 + prng.below(3)};
@@ -89,6 +90,28 @@ std::string describe_incident(const Incident& incident) {
          (incident.groups.empty() ? "" : "; " + formats::describe_groups(incident.groups));
 }
 
+// once the reverted voters have heard the observer, they wait even while it is down.
+void silence_observer(incidents::Site& site) {
+  Machine& observer = site.machines.back();
+  const auto has_heard = [&observer](const Machine& machine) {
+    if (&machine == &observer || machine.member() == nullptr) {
+      return &machine == &observer;
+    }
+    const node::Node& node = machine.member()->replica().node();
+    return node.gate().roll_call().highest.position > node.core().log().last();
+  };
+  if (!site.run(5000, [&] { return std::ranges::all_of(site.machines, has_heard); })) {
+    return;
+  }
+  site.tell("the observer is down for a while");
+  observer.stop();
+  const bool serves = site.run(15'000, [&site] { return site.find_serving() != nullptr; });
+  if (site.judges.checks("R-142") && serves) {
+    site.judges.violate("R-142", "the voters overrule an observer that they have heard (R-148)");
+  }
+  observer.start();
+}
+
 // Returns whether a member that was declared gone has returned.
 bool meet_fates(incidents::Site& site, const Incident& incident, incidents::Oracle& oracle,
                 incidents::ObedientOperator& person) {
@@ -100,6 +123,9 @@ bool meet_fates(incidents::Site& site, const Incident& incident, incidents::Orac
     if (incident.fates[raw(machine.id()) - 1] != Fate::stopped) {
       machine.start();
     }
+  }
+  if (incident.silences_observer) {
+    silence_observer(site);
   }
   person.work();
   const auto gone = std::ranges::find_if(site.machines, &Machine::is_gone);

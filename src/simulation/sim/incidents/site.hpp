@@ -45,6 +45,7 @@ struct Incident {
   Story story = Story::fates;
   // This voter's disk hangs before the last writes. Its server keeps running, and has them only in memory.
   NodeId hung{};
+  bool silences_observer = false;  // The last machine is an observer, and is down for a while once it was heard.
 
   [[nodiscard]] QuorumSystem quorums() const;
 };
