@@ -6,6 +6,7 @@
 
 #include "replicated_log/formats/feature_level.hpp"
 #include "support/net/clock.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 #include "zookeeper/replica/front/keeper/keeper_tree.hpp"
 #include "zookeeper/replica/writes/growth.hpp"
 
@@ -27,6 +28,20 @@ void ServiceLog::announce() {
   }
   warn_of_counters();
   report_feature_level();
+  report_lock_hold();
+}
+
+void ServiceLog::report_lock_hold() {
+  const tree::Session* const hold = replica::find_lock_hold(replica_.tree());
+  const bool has_held = std::exchange(holds_locks_, hold != nullptr);
+  if (hold != nullptr && !has_held) {
+    log_warning(fmt::format(
+        "creates of ephemeral znodes wait for {} s, because a write that the recovery has lost may have granted a "
+        "lock. If all clients of the old cluster have stopped, an operator can run quorate sessions end 0x{:x}",
+        std::max(hold->expiry_ms(), config_.max_session_timeout_ms) / 1000, raw(hold->id)));
+  } else if (hold == nullptr && has_held) {
+    log_info("creates of ephemeral znodes no longer wait");
+  }
 }
 
 void ServiceLog::warn_of_counters() {
@@ -47,6 +62,7 @@ void ServiceLog::tick() {
   }
   warn_of_counters();
   report_feature_level();
+  report_lock_hold();
   const replica::ReplicaStats& stats = replica_.stats();
   const raft::Core& core = replica_.core();
   const raft::Member* const self = raft::find_member(core.configuration(), config_.node);

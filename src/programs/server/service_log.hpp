@@ -30,6 +30,7 @@ class ServiceLog {
  private:
   void warn_of_counters();
   void report_feature_level();
+  void report_lock_hold();
 
   const Config& config_;
   const replica::Replica& replica_;
@@ -42,6 +43,7 @@ class ServiceLog {
   std::uint32_t feature_level_ = 0;  // As of the last tick.
   bool has_announced_ = false;
   bool has_missed_source_ = false;
+  bool holds_locks_ = false;  // As of the last tick.
 };
 
 }  // namespace quorate::server

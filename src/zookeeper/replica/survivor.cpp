@@ -7,6 +7,7 @@
 
 #include "replicated_log/formats/feature_level.hpp"
 #include "support/base/ensure.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 #include "zookeeper/replica/writes/migration_proposer.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/wire/disk/snapshot_items.hpp"
@@ -93,14 +94,19 @@ void Survivor::settle() {
   node::settle_alone(replica_.node(), [this] { return apply_some(); });
 }
 
-Result<std::size_t> Survivor::end_sessions() {
+Result<std::size_t> Survivor::end_sessions(bool ends_hold) {
   if (const Result<void> complete = check_complete(); !complete) {
     return std::unexpected(complete.error());
   }
   std::vector<tree::Session> sessions;
   replica_.tree().sessions().for_each([&](const tree::Session& session) { sessions.push_back(session); });
+  const bool has_hold = find_lock_hold(tree()) != nullptr;
   std::size_t holders = 0;
   for (const tree::Session& session : sessions) {
+    if (has_hold && !ends_hold && session.id == lock_hold_session) {
+      ++holders;
+      continue;
+    }
     if (tree().ephemeral_count(session.id) > 0) {
       const tree::Status status = replica_.tree().put_back_session(revoked(session));
       ensure(status == tree::Status::ok, "an existing session can be overwritten");
@@ -121,7 +127,13 @@ Result<std::size_t> Survivor::end_sessions() {
   }
   settle();
   ensure(replica_.tree().sessions().size() == holders, "only revoked sessions are left");
-  return sessions.size();
+  return sessions.size() - (has_hold ? 1U : 0U);
+}
+
+void Survivor::hold_locks() {
+  const tree::Status status =
+      replica_.tree().put_back_session({.id = lock_hold_session, .timeout_ms = -session_timeout_ms_});
+  ensure(status == tree::Status::ok, "the id of the hold is valid for a session");
 }
 
 void Survivor::put_back_rule(const tree::AccessChange& step) {

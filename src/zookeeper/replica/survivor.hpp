@@ -28,8 +28,11 @@ class Survivor {
   [[nodiscard]] Result<void> check_owned() const;
   // Takes every session away from its client, because lost log entries may have given its locks to others. A client may
   // not have noticed yet, so a session with ephemeral znodes is only revoked, and expires in the new cluster.
-  // The others are closed. Returns the number of both kinds together.
-  Result<std::size_t> end_sessions();
+  // The others are closed. Returns the number of both kinds together. A hold on locks that the data already has goes
+  // on, unless `ends_hold` is set.
+  Result<std::size_t> end_sessions(bool ends_hold = false);
+  // Makes the new cluster hold ephemeral creates back for session_timeout_ms().
+  void hold_locks();
   // Adds or removes a rule as Tree::put_back_rule() does. It must be valid, and fit into the table.
   void put_back_rule(const tree::AccessChange& step);
   // Replaces the ACL of a znode, which must exist.

@@ -94,6 +94,7 @@ replica::ReplicaConfig replica_config(const Config& config, const storage::Ident
     made.audit = [log = config.audit](const replica::AuditEvent& event) { log->write(event); };
   }
   made.tick_ms = config.tick_ms;
+  made.max_session_timeout_ms = config.max_session_timeout_ms;
   made.container_check_ms = config.container_check_ms;
   made.container_never_used_ms = config.container_never_used_ms;
   made.containers_per_minute_max = config.containers_per_minute_max;

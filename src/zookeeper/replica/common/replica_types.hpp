@@ -21,6 +21,7 @@ namespace quorate::replica {
 struct ReplicaConfig : node::NodeConfig {
   wire::TermStart term_start;   // The content of the no-op entry that starts each term that this server leads.
   std::int32_t tick_ms = 2000;  // tickTime: granularity of session expiry (protocol 8.2).
+  std::int32_t max_session_timeout_ms = 0;  // maxSessionTimeout. A hold on locks lasts at least this long.
   std::int64_t container_check_ms = 60000;
   std::int64_t container_never_used_ms = 0;
   std::size_t containers_per_minute_max = 10000;

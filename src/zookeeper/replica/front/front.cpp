@@ -88,6 +88,7 @@ bool Front::serve(Mailbox& mail, MonoTime now) {
   barriers_->close_cut_off();
   authenticator_->finish_due_logins();
   caps_->begin_round();
+  dispatcher_->begin_round();
   serve_ready();
   mail.window_load = window_->load();
   handshake_->tick();

@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "zookeeper/replica/common/lock_hold.hpp"
 #include "zookeeper/wire/entry/session_touches.hpp"
 
 namespace quorate::replica {
@@ -33,6 +34,9 @@ void SessionExpirer::load_sessions() {
   expiry_ = SessionExpiry(config_.tick_ms);
   tree_.sessions().for_each(
       [this](const tree::Session& each) { expiry_.set(each.id, each.expiry_ms(), clock_.now()); });
+  if (const tree::Session* const hold = find_lock_hold(tree_)) {  // The recovery could not know this server's limit.
+    expiry_.set(hold->id, std::max(hold->expiry_ms(), config_.max_session_timeout_ms), clock_.now());
+  }
 }
 
 void SessionExpirer::on_applied(const Outcome& outcome, bool is_own) {

@@ -1,11 +1,25 @@
 #include "zookeeper/replica/front/requests/request_dispatcher.hpp"
 
+#include <utility>
+
 #include "support/base/ensure.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 #include "zookeeper/replica/front/connections/frames.hpp"
 #include "zookeeper/wire/zookeeper/access_requests.hpp"
 #include "zookeeper/wire/zookeeper/jute.hpp"
 
 namespace quorate::replica {
+
+void RequestDispatcher::begin_round() {
+  const bool has_held = std::exchange(holds_locks_, find_lock_hold(parts_.tree) != nullptr);
+  if (has_held && !holds_locks_) [[unlikely]] {
+    for (const auto& connection : parts_.table.slots()) {
+      if (connection->is_serving()) {
+        parts_.table.make_ready(*connection);
+      }
+    }
+  }
+}
 
 bool RequestDispatcher::may_serve(Connection& connection) {
   if ((!connection.is_serving() && connection.phase != Phase::handshake) || connection.receiving.is_closed ||
@@ -89,6 +103,11 @@ bool RequestDispatcher::handle_request(Connection& connection, std::int32_t xid,
       }
       return is_in_turn;
     }
+    // The request waits and is not refused, because most programs do not repeat a create that has failed.
+    if (holds_locks_ && !is_close && parts_.writes.creates_ephemeral(connection, *info, frame)) [[unlikely]] {
+      parts_.reader.answer_waiting_pings(connection, connection.last_zxid);
+      return false;
+    }
     const std::size_t bytes = frame.size() + connection.auth.credentials_bytes;
     if (!parts_.flow.admit_write(connection, bytes) || (!is_close && !parts_.window.admit(connection, bytes))) {
       return false;
@@ -119,7 +138,7 @@ bool RequestDispatcher::submit_with_next_write(Connection& connection) {
     return false;
   }
   const std::optional<WriteSubmitter::Carrier> write = parts_.writes.find_carrier(connection);
-  if (!write || parts_.flow.is_too_large(write->frame.size())) {
+  if (!write || holds_locks_ || parts_.flow.is_too_large(write->frame.size())) {
     return false;
   }
   const std::size_t bytes = write->frame.size() + connection.auth.credentials_bytes;

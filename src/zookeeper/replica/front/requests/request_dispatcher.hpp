@@ -39,6 +39,8 @@ class RequestDispatcher {
   explicit RequestDispatcher(const Parts& parts) : parts_(parts) {}
 
   void set_degradation(Degradation level) { degradation_ = level; }
+  // Call this before requests are served. It wakes the waiting connections once a hold on locks has ended.
+  void begin_round();
   // These return false if the connection's next request cannot finish now. The request then stays in the input.
   bool may_serve(Connection& connection);
   bool admit_oversized(Connection& connection, std::int32_t length);
@@ -53,6 +55,7 @@ class RequestDispatcher {
 
   Parts parts_;
   Degradation degradation_ = Degradation::normal;
+  bool holds_locks_ = false;
 };
 
 }  // namespace quorate::replica

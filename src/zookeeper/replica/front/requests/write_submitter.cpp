@@ -126,6 +126,11 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
   return true;
 }
 
+bool WriteSubmitter::creates_ephemeral(const Connection& connection, const wire::OpcodeInfo& info, ByteView frame) {
+  return decoder_.decode(connection, info.opcode, frame.substr(wire::request_header_bytes)) == tree::Status::ok &&
+         ephemeral_bytes_of(decoder_.request()) > 0;
+}
+
 // Replaces invalid UTF-8 in the ACLs of the decoded body, or else fills in the inherited ones. It does neither if the
 // result would be too large for a log entry.
 ByteView WriteSubmitter::with_final_acls(const Connection& connection, ByteView body) {

@@ -41,6 +41,8 @@ class WriteSubmitter {
   // instead.
   [[nodiscard]] bool submit(Connection& connection, std::int32_t xid, const wire::OpcodeInfo& info, ByteView frame,
                             const CarriedReads::Run& before = {});
+  // Whether `frame` holds a valid write that creates an ephemeral znode.
+  [[nodiscard]] bool creates_ephemeral(const Connection& connection, const wire::OpcodeInfo& info, ByteView frame);
   // Call when the replica has refused a write. More refusals are likely, and attached reads could fail with them, so no
   // reads are attached to writes for the next second.
   void on_refused() { last_refusal_ = clock_.now(); }
