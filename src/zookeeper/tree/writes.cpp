@@ -116,6 +116,19 @@ Status admit_create(const TreeState& state, CredentialsView credentials, const C
   return state.allows(state.znodes.at(parent).acl, permission::create, credentials) ? Status::ok : Status::no_auth;
 }
 
+// Appends the parent's next number to the path of a sequential create, and checks the grants for the whole path.
+Status number_result_path(TreeState& state, CredentialsView credentials, SlotNumber parent) {
+  const Extra* family = state.znodes.find_extra(parent);
+  const std::int64_t number = family == nullptr ? 0 : state.next_number(*family);
+  // A name with an eleventh digit would sort before its predecessors as text (S-253).
+  if (std::cmp_greater_equal(number, HighCounter::eleven_digits_from) &&
+      state.sequence_range() == SequenceRange::ten_digits) {
+    return Status::system_error;
+  }
+  append_sequence(state.result_path, number);
+  return state.access.permits(credentials, state.result_path, Right::write) ? Status::ok : Status::no_auth;
+}
+
 bool version_matches(std::int32_t expected, std::int32_t actual) {
   return expected == -1 || expected == actual;
 }
@@ -183,17 +196,9 @@ AclId TreeState::take_acl(bool open) {
   }
   result_path.clear();
   result_path += operation.path;
-  const Extra* family = znodes.find_extra(parent.slot);
   if (is_sequential(operation.mode)) {
-    const std::int64_t number = family == nullptr ? 0 : next_number(*family);
-    // A name with an eleventh digit would sort before its predecessors as text (S-253).
-    if (std::cmp_greater_equal(number, HighCounter::eleven_digits_from) &&
-        sequence_range() == SequenceRange::ten_digits) {
-      return refused(Status::system_error);
-    }
-    append_sequence(result_path, number);
-    if (!access.permits(context.credentials, result_path, Right::write)) {
-      return refused(Status::no_auth);
+    if (const Status status = number_result_path(*this, context.credentials, parent.slot); status != Status::ok) {
+      return refused(status);
     }
   }
   if (!is_valid_path(result_path)) {

@@ -250,6 +250,17 @@ void PeerDialer::send_hello(Link& link) {
   table_.want_flush(link);
 }
 
+namespace {
+
+void copy_answer_to_link(const formats::HelloAnswer& answer, PeerTable::Link& link) {
+  link.announced_address = answer.origin.address;
+  link.birth = answer.origin.birth;
+  link.pinned_level = answer.pinned_level;
+  link.version = formats::common_version(formats::known_versions, answer.versions).value_or(0);
+}
+
+}  // namespace
+
 bool PeerDialer::read_answer(Link& link) {
   const auto greeting = formats::decode_hello_answer(link.pipe.greeting());
   if (!greeting) {
@@ -280,12 +291,9 @@ bool PeerDialer::read_answer(Link& link) {
           "server {} did not accept the cluster secret, so the connection is plaintext (portUnification=true)",
           raw(link.peer)));
     }
-    link.announced_address = answer.origin.address;
-    link.birth = answer.origin.birth;
-    link.pinned_level = answer.pinned_level;
+    copy_answer_to_link(answer, link);
     neighbour.reached = link.address;
     neighbour.redial[link.lane].put_off = {};
-    link.version = formats::common_version(formats::known_versions, answer.versions).value_or(0);
     table_.open(link, (*greeting)->bytes, answer.sender,
                 formats::within_pin(answer.feature_level, answer.pinned_level));
     return true;
