@@ -29,7 +29,7 @@ struct StepName {
     case start:
       return {"start", "Start stopped servers."};
     case stop:
-      return {"stop", "Stop servers that keep aborting or whose disk hangs, so that their logs can be compared."};
+      return {"stop", "Stop servers that keep aborting or whose disk stalls, so that their logs can be compared."};
     case look:
       return {"look", "Fetch the rows of servers that were not seen, or declare them gone."};
     case check_network:
