@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import tempfile
 
@@ -233,12 +234,14 @@ def release_files(helm):
         same((output / "NOTES.md").read_text().strip(), section.partition("\n")[2].strip(), "the notes")
 
 
-def guards_only_on_request(helm):
-    plain, guarded, volatile = (objects_of(run_helm(helm, "template", {"persistence": values}, "--no-hooks"))
-                                for values in ({}, {"guard": True}, {"guard": True, "enabled": False}))
-    same(["db.autocreate=false" in each["ConfigMap", NAME]["data"]["zoo.cfg"] for each in (plain, guarded, volatile)],
-         [False, True, False], "the guard")
-    same(plain["StatefulSet", NAME], guarded["StatefulSet", NAME], "the pods")
+def always_guards(helm):
+    following = {"migration": {"existingSecret": "source"}, "superUser": {"existingSecret": "super"},
+                 "admin": {"expose": True}}
+    plain, waived, *others = (objects_of(run_helm(helm, "template", values, "--no-hooks")) for values in (
+        {}, {"persistence": {"guard": False}}, {"persistence": {"enabled": False}}, following))
+    same(["db.autocreate=false" in each["ConfigMap", NAME]["data"]["zoo.cfg"] for each in (plain, waived, *others)],
+         [True, False, False, False], "the guard")
+    same(plain["StatefulSet", NAME], waived["StatefulSet", NAME], "the pods")
 
 
 def starts_guarded(api):
@@ -252,32 +255,49 @@ def starts_guarded(api):
             for name, text in api.objects.get(("configmaps", sources.get(mount["name"])), {}).get("data", {}).items():
                 (folder / name).write_text(text)
         script = pathlib.Path(root, "chart/start.sh").read_text().replace("/docker-entrypoint.sh", "true")
+        script = script.replace("follow_chart &", "")
         script = re.sub(r"(?<=[ <>=-])(?=/(chart|guard|conf|data|secrets|usr/local)\b)", root, script)
-        subprocess.run(["bash", "-c", script, "start.sh", "check-config"], check=True, timeout=60,
+        subprocess.run(["bash", "-c", script, "start.sh"], check=True, timeout=60,
                        env={"PATH": os.environ["PATH"], "POD_NAME": f"{NAME}-0"})
-        return "db.autocreate=false" in pathlib.Path(root, "conf/zoo.cfg").read_text().split()
+        return ("db.autocreate=false" in pathlib.Path(root, "conf/zoo.cfg").read_text().split()
+                and not pathlib.Path(root, "data/initialize").exists())
 
 
-def a_rollback_keeps_the_guard():
+def only_the_first_start_is_allowed():
     helm = find_helm_4()
-    change = ("zk", CHART, "--set", "hooks.enabled=false")
-    with KubernetesApi() as api:
+    with KubernetesApi() as api, tempfile.TemporaryDirectory(prefix="quorate-test-chart-") as home:
+        chart = shutil.copytree(CHART, pathlib.Path(home, "chart"))
+        (chart / "templates/hooks.yaml").unlink()  # The stand-in runs no jobs.
+        served = ("configmaps", f"{NAME}-served")
+
         def run(*words):
             done = call_helm(helm, *words, "--wait=legacy", "--timeout=60s", server=api.url)
             same(done.returncode, 0, f"helm {words}: {done.stderr}")
 
-        for is_guarded, *words in ((False, "install", *change), (True, "upgrade", *change),
-                                   (True, "rollback", "zk", "1")):
+        def installs_guarded(*flags):
+            """Looks at the pods as they start, which is before the hook that follows the installation."""
+            before = {key: value for key, value in api.objects.items() if key == served}
+            run("install", "zk", chart, *flags)
+            same(starts_guarded(api), True, "the guard after the installation")
+            api.objects.pop(served, None)
+            after, api.objects = api.objects, {**api.objects, **before}
+            is_guarded = starts_guarded(api)
+            api.objects = after
+            return is_guarded
+
+        same(installs_guarded(), False, "the guard at the first start")
+        for words in (("upgrade", "zk", chart), ("rollback", "zk", "1")):
             run(*words)
-            same(starts_guarded(api), is_guarded, f"the guard after helm {words[0]}")
-        api.objects["statefulsets", NAME]["status"]["readyReplicas"] = 0
-        run("upgrade", *change)
-        same(starts_guarded(api), True, "the guard after an upgrade in an outage")
-        run("upgrade", *change, "--set", "persistence.guard=false", "--no-hooks")
+            same(starts_guarded(api), True, f"the guard after helm {words[0]}")
+        run("upgrade", "zk", chart, "--set", "persistence.guard=false", "--no-hooks")
         same(starts_guarded(api), False, "the guard that the operator has turned off")
         run("uninstall", "zk")
-        run("install", *change)
-        same(starts_guarded(api), False, "the guard of a new installation")
+        same(installs_guarded(), False, "the guard of a new installation beside the old one's records")
+        run("upgrade", "zk", chart)
+        run("uninstall", "zk")
+        api.store("persistentvolumeclaims", {"apiVersion": "v1", "kind": "PersistentVolumeClaim",
+                                             "metadata": {"name": f"data-{NAME}-0"}})
+        same(installs_guarded(), True, "the guard of an installation on the old claims")
 
 
 def main():
@@ -292,8 +312,8 @@ def main():
     report.run("every option renders", renders_every_option, helm)
     report.run("labels, the network policy and the hooks' pods", labels_and_policy, helm)
     report.run("the kinds of volumes", volumes, helm)
-    report.run("a first start is not guarded", guards_only_on_request, helm)
-    report.run("a rollback keeps the guard", a_rollback_keeps_the_guard)
+    report.run("empty volumes are guarded against", always_guards, helm)
+    report.run("only the first start may be empty", only_the_first_start_is_allowed)
     report.run("the hooks have their own resources, and a deadline", hooks_are_small_and_end, helm)
     report.run("OpenShift assigns the ids", openshift_assigns_the_ids, helm)
     report.run("pods that follow ZooKeeper are ready", following_pods_are_ready, helm)

@@ -85,7 +85,7 @@ def the_pid_file(engine):
     same(re.findall(r"option (\S+)|hidden", said), ["-Dcom.sun.management.jmxremote.port", "-Dapp.key"], "the warnings")
     same(host.session().create("/kept").error, 0, "a write")
     same(host.get(8080, "/metrics")[0], None, "the admin port from another host")
-    pid_file = host.root / "tmp/zookeeper/zookeeper_server.pid"
+    pid_file = host.root / "var/lib/zookeeper/zookeeper_server.pid"
     first = pid_file.read_text()
     check(f"already running as process {first}" in host.shell(SERVER + "start", 1), "a second start")
     host.shell(SERVER + "restart")

@@ -10,8 +10,8 @@ import uuid
 
 import yaml
 
-KINDS = {"v1": ["ConfigMap", "Secret", "Service", "ServiceAccount", "Pod"], "apps/v1": ["StatefulSet"],
-         "policy/v1": ["PodDisruptionBudget"], "batch/v1": ["Job"]}
+KINDS = {"v1": ["ConfigMap", "Secret", "Service", "ServiceAccount", "Pod", "PersistentVolumeClaim"],
+         "apps/v1": ["StatefulSet"], "policy/v1": ["PodDisruptionBudget"], "batch/v1": ["Job"]}
 NOT_FOUND = {"kind": "Status", "apiVersion": "v1", "reason": "NotFound", "code": 404}
 OBJECT_PATH = re.compile(r"/apis?/(.+)/namespaces/[^/]+/(\w+)(?:/([^/]+))?")
 

@@ -76,8 +76,8 @@ admin:
 
 # Kubernetes does not allow these to change after the installation, except for `guard`.
 persistence:
-  # Keeps empty volumes from starting a new, empty cluster. auto turns it on at the first helm upgrade that finds a ready pod.
-  # Where Helm cannot read the cluster, as with Argo CD, set true once the cluster has served.
+  # Keeps empty volumes from starting a new, empty cluster. With auto, the hooks allow that only until the installation has served.
+  # true never allows it. Without hooks, install with false, and remove that value once the cluster has served.
   guard: auto
   # false keeps the data only for as long as the pod exists.
   enabled: true

@@ -94,6 +94,7 @@ check_config() {
     flags=(--set clusterSecretFile=/conf/cluster-secret)
   fi
   mkdir -p /data/version-2 /datalog/version-2  # With datadir.autocreate=false, the hook's empty volume would be refused.
+  touch /data/initialize  # The same holds for db.autocreate=false.
   output=$(POD_NAME=$NAME-0 bash /chart/start.sh check-config "${flags[@]}" 2>&1 >/dev/null) && return
   output=$(grep -E 'error|refuses|entry point' <<<"$output" || tail -n 5 <<<"$output")
   # The settings may name files on extra volumes that only a server can mount.

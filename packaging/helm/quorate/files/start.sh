@@ -38,12 +38,16 @@ refuse_other_id() {
   exit 3
 }
 
+# The server deletes the file `initialize` once it belongs to a cluster.
+allow_first_start() {
+  if grep -qsx auto /chart/guard && [[ -s /guard/first-start/installation ]] &&
+    ! cmp -s /guard/first-start/installation /guard/served/installation; then
+    touch /data/initialize
+  fi
+}
+
 # The settings stay as they were when the container started. Only the server lines follow the chart.
 settings=$(grep -v '^server\.' /chart/zoo.cfg)
-# After a rollback, the chart's files can be older than the decision to guard against empty volumes.
-if grep -qsx auto /chart/guard && grep -qsx true /guard/guard && ! grep -q '^db\.autocreate=' <<<"$settings"; then
-  settings+=$'\n'db.autocreate=false
-fi
 if [[ -d /secrets/config ]]; then
   settings+=$'\n'$(</secrets/config/zoo.cfg)
 fi
@@ -102,5 +106,6 @@ refuse_other_id
 update_key_store
 write_config "$(grep -c '^server\.' /chart/zoo.cfg)"
 (($# == 0)) || exec /docker-entrypoint.sh quorate "$@"
+allow_first_start
 follow_chart &
 exec /docker-entrypoint.sh quorate serve

@@ -140,18 +140,13 @@ remember the pod's IP address, which changes with every restart.
 {{- end -}}
 
 {{/*
-Not empty if the chart keeps empty volumes from starting a new cluster. A ready pod shows that the cluster has served, unless it follows
-ZooKeeper. The guard matters only at a start, so turning it on restarts no pod.
+Not empty if the chart keeps empty volumes from starting a new cluster, apart from the first start that guard.yaml allows. Servers
+that follow ZooKeeper need no guard, because they take no clients before they have its data.
 */}}
 {{- define "quorate.isGuarded" -}}
-{{- $name := include "quorate.fullname" . -}}
 {{- $wish := include "quorate.guardWish" . -}}
-{{- $isReady := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "status" "readyReplicas" 0 -}}
-{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "zoo.cfg" "" -}}
-{{- $recorded := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-guard") | dig "data" "guard" "" -}}
-{{- $wasGuarded := or (contains "\ndb.autocreate=false" $installed) (and $installed (eq $recorded "true")) -}}
-{{- $hasServed := or $wasGuarded (and $isReady (not (contains "\nmigration.source=" $installed))) -}}
-{{- if or (eq $wish "true") (and (eq $wish "auto") $hasServed) }}true{{ end -}}
+{{- $isFollowing := or (.Values.migration).source (.Values.migration).existingSecret (get (.Values.config | default dict) "migration.source") -}}
+{{- if or (eq $wish "true") (and (eq $wish "auto") (not $isFollowing)) }}true{{ end -}}
 {{- end -}}
 
 {{/* The data of the ConfigMap that pods mount at /chart. */}}

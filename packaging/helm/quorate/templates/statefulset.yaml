@@ -105,7 +105,8 @@ spec:
             - {name: {{ quote (first $stores).claimName }}, mountPath: /volumes/data, readOnly: true}
             {{- end }}
             - {name: resize, mountPath: /resize, readOnly: true}
-            - {name: guard, mountPath: /guard, readOnly: true}
+            - {name: first-start, mountPath: /guard/first-start, readOnly: true}
+            - {name: served, mountPath: /guard/served, readOnly: true}
             {{- include "quorate.volumeMounts" . | nindent 12 }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
@@ -118,9 +119,11 @@ spec:
         # It exists only while a hook waits for surplus servers to leave.
         - name: resize
           configMap: {name: {{ $name }}-resize, optional: true}
-        # It exists from the first upgrade on.
-        - name: guard
-          configMap: {name: {{ $name }}-guard, optional: true}
+        # The hooks of guard.yaml create these.
+        - name: first-start
+          configMap: {name: {{ $name }}-first-start, optional: true}
+        - name: served
+          configMap: {name: {{ $name }}-served, optional: true}
         {{- $claims := list }}
         {{- range $stores }}
         {{- if eq .kind "template" }}

@@ -39,8 +39,13 @@ Result<std::uint64_t> download_into(AdminPort& port, const char* command, storag
   return bytes;
 }
 
+struct FetchedBackup {
+  std::string contents;  // Its description for the user.
+  std::string cluster_id;
+};
+
 // Downloads into `file`, which is at `path`, and verifies it.
-Result<std::string> fetch_backup(AdminPort& port, const char* command, storage::File& file, const std::string& path) {
+Result<FetchedBackup> fetch_backup(AdminPort& port, const char* command, storage::File& file, const std::string& path) {
   progress_step("downloading a snapshot", "bytes");
   const Result<std::uint64_t> bytes = download_into(port, command, file);
   if (!bytes) {
@@ -58,18 +63,20 @@ Result<std::string> fetch_backup(AdminPort& port, const char* command, storage::
                                "with --admin",
                                port.cluster_id(), port.name(), backup->cluster_id));
   }
-  return fmt::format("{} znodes as of zxid 0x{:x}, {} bytes, from {} of cluster {}", backup->znodes, raw(backup->zxid),
-                     *bytes, port.name(), backup->cluster_id);
+  return FetchedBackup{
+      .contents = fmt::format("{} znodes as of zxid 0x{:x}, {} bytes, from {} of cluster {}", backup->znodes,
+                              raw(backup->zxid), *bytes, port.name(), backup->cluster_id),
+      .cluster_id = backup->cluster_id};
 }
 
 // Sets `source` to the server that has delivered.
-Result<std::string> fetch_from_any(const ClusterTarget& target, const char* command, storage::File& file,
-                                   const std::string& path, std::optional<AdminPort>& source) {
+Result<FetchedBackup> fetch_from_any(const ClusterTarget& target, const char* command, storage::File& file,
+                                     const std::string& path, std::optional<AdminPort>& source) {
   Error last{.code = ErrorCode::invalid, .message = "no server is named"};
   std::string reasons;
   for (const std::string& server : named_servers(target)) {
     Result<AdminPort> port = AdminPort::find(target, server);
-    Result<std::string> contents = port ? fetch_backup(*port, command, file, path) : std::unexpected(port.error());
+    Result<FetchedBackup> contents = port ? fetch_backup(*port, command, file, path) : std::unexpected(port.error());
     if (contents) {
       const std::string note = fmt::format("quorate backup: skipped:{}\n", escape_controls(reasons, Lines::keep));
       progress_hide();
@@ -132,8 +139,44 @@ Result<std::string> save_as(const std::string& name,
   return contents;
 }
 
-// Saves the history and uploads. The snapshot leaves the machine even if the history fails.
-Result<std::string> complete_backup(const BackupOptions& given, AdminPort& source) {
+// After an empty start, the existing file is the only good backup. So a backup of another cluster, and its history, get
+// that cluster's id appended to their names instead of being replaced. Returns the new names.
+Result<std::vector<std::string>> keep_other_cluster(const BackupOptions& given, const std::string& cluster_id) {
+  std::vector<std::string> kept;
+  storage::PosixDisk disk;
+  if (!disk.exists(absolute_name(given.file)).value_or(true)) {
+    return kept;
+  }
+  progress_step("checking the existing file", "bytes");
+  const Result<server::BackupFacts> old = server::check_backup(given.file, progress_add);
+  if (old ? old->cluster_id == cluster_id : old.error().code == ErrorCode::corrupt) {
+    return kept;
+  }
+  // A file of a newer release, or one that this user cannot read, may be intact. The history goes first, so that the
+  // next run completes an interrupted one.
+  const std::string suffix = "." + (old ? old->cluster_id : "before-" + cluster_id);
+  for (const std::string& name : {given.history, given.file}) {
+    const std::filesystem::path path = absolute_name(name);
+    if (name.empty() || !disk.exists(path.string()).value_or(true)) {
+      continue;
+    }
+    const Result<void> renamed = disk.rename(path.string(), path.string() + suffix);
+    if (const Result<void> synced = renamed ? disk.sync_directory(path.parent_path().string()) : renamed; !synced) {
+      return std::unexpected(synced.error());
+    }
+    kept.push_back(name + suffix);
+  }
+  progress_hide();
+  report("backup",
+         fmt::format("{} held {}, which is kept as {}", given.file,
+                     old ? "a backup of another cluster" : "a file that cannot be checked", given.file + suffix));
+  return kept;
+}
+
+// Saves the history and uploads. The snapshot leaves the machine even if the history fails. The `kept` files go first,
+// because the new ones may replace their remote copies.
+Result<std::string> complete_backup(const BackupOptions& given, AdminPort& source,
+                                    const std::vector<std::string>& kept) {
   const bool has_history = !given.history.empty();
   const Result<std::string> history =
       has_history ? save_as(given.history,
@@ -142,7 +185,15 @@ Result<std::string> complete_backup(const BackupOptions& given, AdminPort& sourc
   const auto upload = [&given](const std::string& name) {
     return given.upload.empty() || name.empty() ? Result<void>() : upload_file(given.upload, absolute_name(name));
   };
-  Result<void> done = upload(given.file);
+  Result<void> done;
+  for (const std::string& name : kept) {
+    if (done) {
+      done = upload(name);
+    }
+  }
+  if (done) {
+    done = upload(given.file);
+  }
   if (done) {
     done = history ? upload(given.history) : std::unexpected(history.error());
   }
@@ -185,13 +236,25 @@ Result<std::string> take_backup(const BackupOptions& given) {
   }
   const bool has_more = !given.history.empty() || !given.upload.empty();
   std::optional<AdminPort> source;
-  const Result<std::string> contents = save_as(given.file, [&](storage::File& file, const std::string& path) {
-    return fetch_from_any(*cluster, has_more ? "snapshot?pending=true" : "snapshot", file, path, source);
-  });
+  std::vector<std::string> kept;
+  const auto fill = [&](storage::File& file, const std::string& path) -> Result<std::string> {
+    const Result<FetchedBackup> fetched =
+        fetch_from_any(*cluster, has_more ? "snapshot?pending=true" : "snapshot", file, path, source);
+    if (!fetched) {
+      return std::unexpected(fetched.error());
+    }
+    Result<std::vector<std::string>> renamed = keep_other_cluster(given, fetched->cluster_id);
+    if (!renamed) {
+      return std::unexpected(renamed.error());
+    }
+    kept = std::move(*renamed);
+    return fetched->contents;
+  };
+  const Result<std::string> contents = save_as(given.file, fill);
   if (!contents) {
     return std::unexpected(contents.error());
   }
-  const Result<std::string> more = has_more ? complete_backup(given, *source) : std::string();
+  const Result<std::string> more = has_more ? complete_backup(given, *source, kept) : std::string();
   return more ? fmt::format("OK: {} is verified: {}\n{}", given.file, *contents, *more) : more;
 }
 

@@ -16,7 +16,7 @@ struct BackupOptions {
   std::string upload{};   // A shell command, or empty.
 };
 
-// Returns one line that describes the backup. A file is replaced only by a complete one. Errors:
+// Returns one line that describes the backup. A file is replaced only by a complete one of the same cluster. Errors:
 // invalid (the options), corrupt and unsupported (the snapshot), refused (no server delivered), and those of the disk.
 Result<std::string> take_backup(const BackupOptions& options);
 

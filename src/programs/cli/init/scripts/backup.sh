@@ -15,6 +15,16 @@ eval "$(quorate check-config --shell "${QUORATE_MYID:-}" --config /etc/quorate/z
 case $cfg_admin in https:*) set -- "$@" --tls-ca /etc/quorate/ca.pem --tls-server-name '@HOST@' ;; esac
 quorate backup "$name.snapshot" --admin "$cfg_admin" "$@" || code=$?
 # Only verified backups have such names, so failures never push out the newest seven.
-printf '%s\n' [0-9]*Z.snapshot | head -n -7 | xargs -r rm --
+# The last backup of each earlier cluster stays too, because after an empty start it is the only good one.
+cluster_of() {
+  said=$(quorate verify "$1" 2>/dev/null) || [ $? != 21 ] || said=', of cluster damaged'
+  printf '%s\n' "$said" | sed -n 's/.*, of cluster //p'
+}
+set -- [0-9]*Z.snapshot
+while [ $# -gt 7 ]; do
+  cluster=$(cluster_of "$1")
+  if [ "$cluster" = damaged ] || { [ -n "$cluster" ] && [ "$cluster" = "$(cluster_of "$2")" ]; }; then rm -- "$1"; fi
+  shift
+done
 rm -f -- [0-9]*Z.history.tar
 exit $code
