@@ -347,8 +347,6 @@ Result<void> DataDirectory::load() {
   return {};
 }
 
-// Returns the sum of the creation times of the identity file and the directory, which differs in a copy (F-706). The
-// directory is included because a hard-linked backup shares the identity file. Returns 0 if a time is unknown.
 std::uint64_t DataDirectory::birth() const {
   const std::uint64_t file = disk_->birth_of(identity_path());
   const std::uint64_t folder = disk_->birth_of(paths_.data);
@@ -383,8 +381,6 @@ Result<void> DataDirectory::begin_start(std::uint64_t starts_seen, std::uint64_t
   // This write replaces a lost slot, which is the only evidence for this doubt.
   slot_.is_in_doubt = slot_.is_in_doubt || may_lack_vote();
   has_begun_start_ = true;
-  // The peers know a member's current directory by its younger identity file. Files that were copied over
-  // existing ones keep the creation times of those, so a copy always writes a new file.
   must_renew_identity_ = is_copy_;
   const Result<void> written = write_slot();
   // The operator's file must not end up in a later copy.

@@ -177,6 +177,8 @@ class DataDirectory {
   Result<void> lock();
   [[nodiscard]] Result<void> check_empty() const;
   Result<void> load();
+  // Returns the sum of the creation times of the identity file and the directory, which differs in a copy (F-706). The
+  // directory is included because a hard-linked backup shares the identity file. Returns 0 if a time is unknown.
   [[nodiscard]] std::uint64_t birth() const;
   Result<void> replace_identity_file();
   Result<void> write_slot();
@@ -200,7 +202,9 @@ class DataDirectory {
   bool is_new_ = false;
   bool is_copy_ = false;
   bool is_copy_trusted_ = false;
-  bool must_renew_identity_ = false;  // The copy has started, and still has the identity file that it came with.
+  // The peers know a member's current directory by its younger identity file. Files that were copied over
+  // existing ones keep the creation times of those, so a copy always writes a new file when it starts.
+  bool must_renew_identity_ = false;
   bool has_begun_start_ = false;
   bool may_be_mounted_over_ = false;
 };
