@@ -260,9 +260,11 @@ int run_restore(const RestoreOptions& options) {
   storage::PosixDisk disk;
   std::optional<ProgressLine> progress(std::in_place, "restore");
   progress_step("reading the backup", "znodes");
+  recovery::TargetOptions to = options.to;
+  to.paths = spelled_alike(to.paths);
   const recovery::RestoreOptions restore{
       .read_backup = [&options] { return server::read_backup(options.file, [] { progress_add(); }); },
-      .to = {.paths = spelled_alike(options.to.paths), .sets_aside = options.to.sets_aside},
+      .to = to,
       .node = node.value_or(std::nullopt).value_or(NodeId{1}),
       .point = moved,
       .drops_protection = options.drops_protection,
@@ -360,7 +362,10 @@ void add_target_flags(CLI::App& command, recovery::TargetOptions& to, std::optio
                       const char* log_flag) {
   command.add_option("--myid", id, "Id of the server that will use it. Default: its file myid, or else 1 for a backup")
       ->check(CLI::Range(std::int64_t{0}, std::int64_t{INT64_MAX}).description(""));
-  command.add_flag("--set-aside", to.sets_aside, "If the directory holds data, move that to its folder damaged");
+  command.add_flag("--set-aside", to.sets_aside,
+                   "Move any data in the directory to its folder damaged, and give up other members' later writes");
+  command.add_flag("--no-lock-wait", to.waives_lock_hold,
+                   "Give out locks at once. Only if no write is lost, or all clients of the old cluster have stopped");
   command.add_option(log_flag, to.paths.log, "That server's log directory, if separate (dataLogDir)")->type_name("DIR");
 }
 

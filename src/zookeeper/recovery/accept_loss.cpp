@@ -167,6 +167,7 @@ Result<storage::RepairReport> accept_loss(const Environment& environment, const 
   if (!carried) {
     return std::unexpected(carried.error());
   }
+  survivor.hold_locks();
   report.text += describe_kept_state(survivor) + carried->text;
   Result<void> done = survivor.check_owned();
   if (done && act) {
@@ -184,6 +185,9 @@ Result<void> rescue_after_loss(storage::Disk& disk, const std::string& data_path
   const paxos::ClusterId source{.high = restored.header.cluster_high, .low = restored.header.cluster_low};
   const formats::DataEnd end = host::end_of(source.high, restored.log, restored.header.zxid_base);
   const auto carry = [&](replica::Survivor& survivor) -> Result<std::uint64_t> {
+    if (cluster.may_lack_writes) {
+      survivor.hold_locks();
+    }
     const Result<CarriedRules> carried =
         carry_restrictions(disk, survivor, end, {read_journal_rules(disk, data_path + "/history", source)});
     return carried ? Result<std::uint64_t>(carried->digest) : std::unexpected(carried.error());

@@ -12,6 +12,7 @@
 #include "replicated_log/storage/opening/explain.hpp"
 #include "replicated_log/storage/opening/loss_review.hpp"
 #include "zookeeper/recovery/carried_rules.hpp"
+#include "zookeeper/recovery/complete_data.hpp"
 #include "zookeeper/recovery/report_text.hpp"
 #include "zookeeper/recovery/rule_commands.hpp"
 #include "zookeeper/recovery/rule_log.hpp"
@@ -26,8 +27,7 @@ constexpr const char* finished_text =
     "done\naccess: later changes of rules are lost, except for the restrictions that this server's files have shown; "
     "check "
     "quorate access list\n"
-    "clients: lost writes may have granted locks. Once the old cluster has stopped serving, keep clients away for its "
-    "maxSessionTimeout\n";
+    "clients: if the new cluster holds locks back, its log says for how long\n";
 
 constexpr const char* only_source_text =
     "other servers: one whose files show other restrictions, or none, forms no cluster with this one if you restore it "
@@ -197,11 +197,25 @@ struct Written {
   std::string other_state;
 };
 
+// What the new cluster does about locks that lost writes may have granted.
+enum class LostLocks : std::uint8_t { none, awaited, waived };
+
+LostLocks judge_lost_locks(const TargetOptions& to, const formats::DataEnd& kept,
+                           const std::optional<formats::DataEnd>& complete) {
+  if (to.waives_lock_hold) {
+    return LostLocks::waived;
+  }
+  return is_complete_data(kept, complete) ? LostLocks::none : LostLocks::awaited;
+}
+
 // Ends the sessions, because a lost entry may have given their locks to others. Without a target, nothing is written.
 Result<Written> go_on(const Environment& environment, SavedState& state, const std::vector<KnownRules>& known,
-                      Target* target, NodeId node) {
+                      LostLocks locks, Target* target, NodeId node) {
   replica::Survivor survivor(std::move(state.restored), Prng(environment.random()));
-  const Result<std::size_t> sessions = survivor.end_sessions();
+  const Result<std::size_t> sessions = survivor.end_sessions(/*ends_hold=*/locks == LostLocks::waived);
+  if (locks == LostLocks::awaited) {
+    survivor.hold_locks();
+  }
   const Result<CarriedRules> carried =
       sessions ? carry_restrictions(environment.disk, survivor, state.end, known) : std::unexpected(sessions.error());
   Result<void> done = carried ? Result<void>() : std::unexpected(carried.error());
@@ -233,6 +247,7 @@ Result<RescueText> rescue_into(const Environment& environment, const RescueOptio
     return is_finished ? Result<RescueText>({.findings = {}, .effects = finished_text})
                        : std::unexpected(is_finished.error());
   }
+  const std::optional<formats::DataEnd> complete = read_complete_end(environment.disk, options.to);
   Result<Remains> remains = read_remains(environment, options);
   if (!remains) {
     if (options.act) {
@@ -242,7 +257,8 @@ Result<RescueText> rescue_into(const Environment& environment, const RescueOptio
   }
   const NodeId node = options.node.value_or(remains->node);
   const Result<Written> written =
-      go_on(environment, remains->state, remains->known, options.act ? &target : nullptr, node);
+      go_on(environment, remains->state, remains->known, judge_lost_locks(options.to, remains->state.end, complete),
+            options.act ? &target : nullptr, node);
   if (!written) {
     return std::unexpected(written.error());
   }
@@ -288,6 +304,7 @@ Result<std::string> restore(const Environment& environment, const RestoreOptions
   }
   // This comes first, so that the old data and the backup are never in memory together.
   std::vector<KnownRules> known = read_known_rules(environment, options.to.paths);
+  const std::optional<formats::DataEnd> complete = read_complete_end(environment.disk, options.to);
   Result<SavedState> state = options.read_backup();
   if (!state) {
     target.abandon();
@@ -312,7 +329,8 @@ Result<std::string> restore(const Environment& environment, const RestoreOptions
     known.clear();
   }
   options.on_step("writing the data directory");
-  const Result<Written> written = go_on(environment, *state, known, &target, options.node);
+  const Result<Written> written =
+      go_on(environment, *state, known, judge_lost_locks(options.to, state->end, complete), &target, options.node);
   if (!written) {
     return std::unexpected(written.error());
   }

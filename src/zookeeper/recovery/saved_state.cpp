@@ -10,6 +10,7 @@
 #include "replicated_log/storage/directory/founding_file.hpp"
 #include "support/base/checksum.hpp"
 #include "support/base/display/shell_word.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/wire/disk/content_format.hpp"
 #include "zookeeper/wire/disk/snapshot_items.hpp"
@@ -47,7 +48,7 @@ int whole_seconds(std::int32_t milliseconds) {
   return milliseconds / 1000 + (milliseconds % 1000 > 0 ? 1 : 0);
 }
 
-// Says how long locks stay with their holders, and what protects the locks that the data does not show.
+// Says how long locks stay with their holders, and what protects the locks that the data does not show.
 std::string describe_locks(const replica::Survivor& survivor) {
   const tree::Tree& tree = survivor.tree();
   std::int32_t longest_ms = 0;
@@ -63,10 +64,15 @@ std::string describe_locks(const replica::Survivor& survivor) {
                 "leader, so that no lock passes on while its holder may still work. This assumes that the old cluster "
                 "has stopped serving by then",
                 tree.ephemeral_count(), whole_seconds(longest_ms));
+  const tree::Session* const hold = replica::find_lock_hold(tree);
+  if (hold == nullptr) {
+    return fmt::format("locks: {}\nclients: they can create ephemeral znodes at once\n", kept);
+  }
   return fmt::format(
-      "locks: {}\nclients: lost writes may have granted locks that this data does not show. Once the old cluster has "
-      "stopped serving, keep clients away for {} s, or for its maxSessionTimeout if that is longer\n",
-      kept, whole_seconds(survivor.session_timeout_ms()));
+      "locks: {}\nclients: lost writes may have granted locks that this data does not show, so creates of ephemeral "
+      "znodes wait for {} s, or for maxSessionTimeout if that is longer. If all clients of the old cluster have "
+      "stopped, an operator can end that wait with quorate sessions end 0x{:x}\n",
+      kept, whole_seconds(hold->expiry_ms()), raw(hold->id));
 }
 
 }  // namespace

@@ -108,7 +108,7 @@ Result<void> Target::write(replica::Survivor& survivor, const paxos::Backup& bac
     return allowed;
   }
   const node::NewCluster cluster{
-      .id = paxos::restored_cluster_id(backup, environment_.random()),
+      .id = paxos::replacement_id(backup, environment_.random()),
       .voter = {.id = node, .incarnation = {.high = environment_.random(), .low = environment_.random()}},
       .time = environment_.now()};
   if (const std::string& path = directory_.paths().data; !environment_.disk.exists(path + "/myid").value_or(false)) {
@@ -117,12 +117,11 @@ Result<void> Target::write(replica::Survivor& survivor, const paxos::Backup& bac
       return std::unexpected(named.error());
     }
   }
-  // A restored server rejoins its source's cluster if that still has a leader. Here the operator has decided
-  // against that cluster, so the record must not match its id. The first half stays, by which the doctor compares the
-  // data.
+  // A restored server rejoins its source's cluster if that still has a leader. It also waits for newer members
+  // of that cluster. With --set-aside, the operator has decided against them.
   paxos::Backup recorded = backup;
   if (sets_aside_) {
-    recorded.source.low = 1;
+    recorded.give_up_source();
   }
   if (auto written = staged_.write(survivor.node(), survivor.first_header(cluster), recorded, end); !written) {
     return written;

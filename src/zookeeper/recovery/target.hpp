@@ -11,7 +11,8 @@ namespace quorate::recovery {
 
 struct TargetOptions {
   storage::Paths paths;
-  bool sets_aside = false;  // Data that is already there is set aside. Otherwise the directory must be empty.
+  bool sets_aside = false;        // Data that is already there is set aside. Otherwise the directory must be empty.
+  bool waives_lock_hold = false;  // The new cluster gives out locks at once, even if writes may be lost.
 };
 
 class Target {

@@ -184,7 +184,7 @@ void PeerService::yield_to_replacement(MonoTime now) {
   node_.gate().set_replaced(must_wait);
   if (must_wait && now >= warn_of_replacement_) {
     warn_of_replacement_ = after_ms(now, difference_patience_ms);
-    options_.logger.warning(fmt::format(
+    warn_of_wait(fmt::format(
         "this server does not vote, because its cluster was replaced: server {0} belongs to a cluster that was "
         "restored or rescued from it. {1}. If that cluster is gone for good, restart this server",
         raw(found),
