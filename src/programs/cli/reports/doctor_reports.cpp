@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "programs/cli/admin_client/admin_port.hpp"
@@ -115,6 +116,9 @@ ServerReport read_local_report(const server::Config& config, const ConnectionOpt
         report.obstacle = "this user cannot write to " + path;
       } else if (disk.free_bytes(path).value_or(free_bytes_min) < free_bytes_min) {
         report.obstacle = fmt::format("the disk of {} is full", path);
+      } else if (struct statvfs space{};
+                 ::statvfs(path.c_str(), &space) == 0 && space.f_files > 0 && space.f_favail == 0) {
+        report.obstacle = fmt::format("the disk of {} has no free inodes", path);
       }
     }
     return report;
@@ -227,6 +231,19 @@ Result<void> add_reports_of_file(const std::string& file, ServerReports& reports
     return failure(ErrorCode::invalid, fmt::format("--rows: {} is more than an hour old; make it again", file));
   }
   add_unseen(reports, more);
+  // Otherwise the doctor would ask for the same file again.
+  const std::string author = text_at(answer, "server");
+  for (const ServerReport& each : reports) {
+    if (each.state == ServerReport::State::not_seen && author != std::to_string(raw(each.server)) &&
+        file.ends_with(fmt::format("server-{}.json", raw(each.server)))) {
+      return failure(
+          ErrorCode::invalid,
+          fmt::format("--rows: {0} was made as server {1}, not as server {2}. Make it with the configuration "
+                      "file of server {2}. If you have, two hosts have the myid {1}: stop the server on {3}, "
+                      "and write {2} into its myid",
+                      file, author, raw(each.server), each.host));
+    }
+  }
   return {};
 }
 

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstdint>
+#include <dirent.h>
 #include <fmt/format.h>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <system_error>
@@ -275,7 +278,14 @@ formats::ServerReport read_report(const Config& config, storage::Disk& disk) {
 bool is_in_use(const Config& config, storage::Disk& disk) {
   const std::string path = config.data_directory + "/quorate.lock";
   if (!disk.exists(path).value_or(false)) {
-    return false;
+    // A cleanup job may have deleted the file. A server also locks the directory itself.
+    DIR* const directory = ::opendir(config.data_directory.c_str());
+    if (directory == nullptr) {
+      return false;
+    }
+    const bool is_locked = ::flock(::dirfd(directory), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    ::closedir(directory);
+    return is_locked;
   }
   const auto lock = disk.lock(path);
   return !lock && lock.error().code == ErrorCode::busy;

@@ -303,8 +303,12 @@ struct DiskReport {
   std::string remote = {};   // Such as "filer:/export"; empty if it is local.
   std::uint64_t free_bytes = 0;
   std::uint64_t total_bytes = 0;
+  std::uint64_t free_inodes = 0;
+  std::uint64_t total_inodes = 0;  // 0 if the file system has no limit.
 
-  static void fields(auto& it, auto& pass) { pass(it.setting, it.device, it.remote, it.free_bytes, it.total_bytes); }
+  static void fields(auto& it, auto& pass) {
+    pass(it.setting, it.device, it.remote, it.free_bytes, it.total_bytes, it.free_inodes, it.total_inodes);
+  }
 };
 
 // How the last backup from a server ended, among those that had an upload or the history.
@@ -435,11 +439,14 @@ struct Checkup {
   std::string plain_address = {};
   std::string tls_address = {};
   LockoutReport lockouts = {};
+  std::string level_obstacle = {};  // What keeps the feature level from rising, in the words of the log.
+  Zxid ahead_zxid{};                // This field and the next are as in replica::FrontStats.
+  std::uint64_t ahead_ms = 0;
 
   static void fields(auto& it, auto& pass) {
     pass(it.machine, it.tree_bytes, it.tree_bytes_max, it.flush_wait_ms, it.certificates, it.open_ports, it.settings,
          it.time_error, it.zookeeper_leader, it.damage, it.file_difference, it.revocation_lists, it.plain_address,
-         it.tls_address, it.lockouts);
+         it.tls_address, it.lockouts, it.level_obstacle, it.ahead_zxid, it.ahead_ms);
   }
 };
 

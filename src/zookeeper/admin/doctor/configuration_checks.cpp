@@ -131,6 +131,23 @@ void check_versions(const Survey& survey, Diagnoses& findings) {
   }
 }
 
+// It is only a note, because a pin is how an operator keeps the way back to an earlier release. Only the leader is
+// connected to every member.
+void check_feature_level(const Survey& survey, Diagnoses& findings) {
+  for (const MemberAnswer& answer : survey.members) {
+    const Report& report = answer.report;
+    if (report.member && report.member->leader == answer.server && report.checkup &&
+        !report.checkup->level_obstacle.empty()) {
+      findings.push_back({Diagnosis::Severity::note,
+                          "version_difference",
+                          {},
+                          fmt::format("Some features are off: {}.", report.checkup->level_obstacle),
+                          "Upgrade and start every member. Remove maxFeatureLevel once you no longer need the way "
+                          "back; see docs/upgrading.md."});
+    }
+  }
+}
+
 // An observer's history settings may differ, because it may be the only member that keeps the history, or keep it
 // longer. But history.exclude must agree on all recording members, or an excluded secret is recorded somewhere.
 bool must_agree_on(const MemberAnswer& answer, const std::string& setting) {
@@ -247,6 +264,7 @@ void check_configuration(const Survey& survey, Diagnoses& findings) {
   }
   check_ports(survey, findings);
   check_versions(survey, findings);
+  check_feature_level(survey, findings);
   check_old_zookeeper(survey, findings);
   check_settings(survey, findings);
   check_server_lines(survey, findings);

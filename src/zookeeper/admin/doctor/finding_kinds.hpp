@@ -30,6 +30,10 @@ inline constexpr auto finding_kinds = std::to_array<FindingKind>({
      "A member has gone on after a loss in the last day, so acknowledged writes may be gone. See "
      "docs/recovery.md#recover-from-quorum-loss.",
      ""},
+    {"clients_ahead",
+     "In the last day, a member has refused a client that has seen a later zxid than the whole cluster, so "
+     "acknowledged writes may be gone. See docs/troubleshooting.md#refusing-session-request-for-client.",
+     ""},
     {"incomplete_log",
      "A member repairs its log after damage. The finding names the server that it waits for. See "
      "docs/recovery.md#a-server-reports-damage.",
@@ -61,9 +65,10 @@ inline constexpr auto finding_kinds = std::to_array<FindingKind>({
      "it right. See docs/time.md#correct-a-shift.",
      ""},
     {"low_disk",
-     "The disk of `dataDir` or `dataLogDir` has less than 256 MiB free, or less than both 10 % and 5 GiB. See "
+     "The disk of `dataDir` or `dataLogDir` has less than 256 MiB free, or less than both 10 % and 5 GiB, or fewer "
+     "free inodes than both 10 % and 1,000. See "
      "docs/troubleshooting.md#the-disk-is-full.",
-     "Less than 128 MiB is free."},
+     "Less than 128 MiB is free, or fewer than 16 inodes."},
     {"no_creation_times",
      "The file system of `dataDir` reports no creation times, so copies of the directory are not recognized. It is "
      "only a note on a standalone server. See docs/internals/spec/disks-and-clocks.md#unusual-file-systems.",
@@ -103,7 +108,8 @@ inline constexpr auto finding_kinds = std::to_array<FindingKind>({
      "A port listens beyond loopback: the peer port without authentication, the client port without TLS or a required "
      "login, or the admin port without HTTPS. See docs/security.md.",
      "It is the peer port."},
-    {"version_difference", "The members run different builds.", ""},
+    {"version_difference",
+     "The members run different builds. It is only a note if it says which member holds the feature level back.", ""},
     {"setting_difference",
      "A setting differs between members. Settings that are expected to differ, such as the id, addresses and the "
      "memory limit, are left out. For secrets, paths and ports, the doctor compares only whether they are set. An "

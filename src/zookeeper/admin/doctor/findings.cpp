@@ -179,6 +179,32 @@ void check_expiries(const Survey& survey, Diagnoses& findings) {
   }
 }
 
+// After all disks have gone back in time, only the clients still know of the lost writes.
+void check_clients_ahead(const Survey& survey, Diagnoses& findings) {
+  constexpr std::uint64_t day_ms = 86'400'000;
+  std::vector<NodeId> servers;
+  Zxid highest{};
+  for (const MemberAnswer& answer : survey.members) {
+    const std::optional<Checkup>& checkup = answer.report.checkup;
+    if (checkup && checkup->ahead_zxid != Zxid{} && checkup->ahead_ms + day_ms > answer.report.time_ms) {
+      servers.push_back(answer.server);
+      highest = std::max(highest, checkup->ahead_zxid);
+    }
+  }
+  if (!servers.empty()) {
+    findings.push_back(
+        {warning, "clients_ahead", servers,
+         fmt::format(
+             "Clients were refused by {}, because they have seen a later zxid than the whole cluster, such as "
+             "{:#x}. Either the disks have gone back in time and acknowledged writes are lost, or those clients "
+             "belong to another cluster.",
+             servers_text(servers), raw(highest)),
+         "Search the logs for \"has seen zxid\", which names the clients. If they are this cluster's, keep any newer "
+         "disk or backup, run quorate doctor --backup FILE, and have the applications check their data and locks. This "
+         "finding ends a day after the last refusal."});
+  }
+}
+
 // A cap that delays clients is only a note, because an operator has set it. The note explains the slowness to users
 // unaware of the cap.
 void check_holds(const Survey& survey, Diagnoses& findings) {
@@ -233,6 +259,7 @@ Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCou
   check_counters(counters, findings);
   check_open_tree(open, findings);
   check_expiries(survey, findings);
+  check_clients_ahead(survey, findings);
   check_holds(survey, findings);
   std::ranges::stable_sort(findings, {}, &Diagnosis::severity);
   return findings;

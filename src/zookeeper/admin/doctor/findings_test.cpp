@@ -48,6 +48,26 @@ TEST(doctor, a_slow_answer_is_no_clock_difference) {
   EXPECT_THAT(summaries_of(survey), IsEmpty());
 }
 
+TEST(doctor, clients_that_are_ahead_a_lack_of_inodes_and_a_pin_are_reported) {
+  Survey survey = sound_survey(3);
+  const auto with = [&survey](std::size_t at, const Checkup& checkup) {
+    Survey changed = survey;
+    changed.members[at].report.checkup = checkup;
+    return summaries_of(changed);
+  };
+  const auto inodes = [](std::uint64_t left, std::uint64_t total) {
+    return Checkup{.machine = MachineReport{.disks = {{.free_inodes = left, .total_inodes = total}}}};
+  };
+  EXPECT_THAT(with(1, inodes(0, 5000)), ElementsAre("low_disk !"));
+  EXPECT_THAT(with(1, inodes(0, 0)), IsEmpty());
+  EXPECT_THAT(with(0, {.machine = MachineReport{}, .level_obstacle = "a pin"}), ElementsAre("version_difference ."));
+  const Checkup ahead{.machine = MachineReport{}, .ahead_zxid = Zxid{300}, .ahead_ms = survey.time_ms};
+  EXPECT_THAT(with(1, ahead), ElementsAre("clients_ahead ?"));
+  MemberAnswer& late = survey.members[1];
+  late.report.time_ms = late.asked_ms = late.answered_ms = survey.time_ms + 86'400'000;
+  EXPECT_THAT(with(1, ahead), IsEmpty());
+}
+
 TEST(doctor, missing_creation_times_are_a_warning_only_in_a_cluster) {
   const Checkup checkup{.machine = MachineReport{.lacks_creation_times = true}};
   Survey cluster = sound_survey(3);

@@ -181,6 +181,15 @@ void check_space(NodeId server, const MachineReport& machine, Diagnoses& finding
                        disk.setting, raw(server), bytes_text(disk.free_bytes), bytes_text(disk.total_bytes)),
            "Free some space or enlarge the disk. A lower history.maxSize also helps."});
     }
+    if (disk.free_inodes < std::min<std::uint64_t>(disk.total_inodes / 10, 1000)) {
+      findings.push_back({disk.free_inodes < 16 ? critical : warning,
+                          "low_disk",
+                          {server},
+                          fmt::format("The disk of {} on server {} has {} free inodes of {}. Without one, the server "
+                                      "cannot begin a log file or a snapshot.",
+                                      disk.setting, raw(server), disk.free_inodes, disk.total_inodes),
+                          "Delete other programs' files from that disk, or enlarge it. df -i shows the inodes."});
+    }
   }
   if (machine.memory_free_bytes < std::min(machine.memory_bytes / 10, 1024 * mebibyte)) {
     findings.push_back({warning,

@@ -111,6 +111,10 @@ admin::Checkup checkup_of(const Config& config, const replica::Replica& replica)
   if (const std::optional<std::int64_t> error_ms = replica.node().clock().error_ms()) {
     checkup.time_error = {.is_ahead = *error_ms > 0, .amount_ms = static_cast<std::uint64_t>(std::abs(*error_ms))};
   }
+  if (const std::string& why = replica.node().levels().obstacle(); !why.empty()) {
+    checkup.level_obstacle =
+        "the feature level stays at " + std::to_string(replica.node().state().feature_level()) + ", because " + why;
+  }
   add_client_addresses(config, checkup);
   for (const CertificateStatus& status : certificate_statuses()) {
     if (status.revocation_list_expiry || status.ignores_revocation_lists) {

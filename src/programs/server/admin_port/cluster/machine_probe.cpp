@@ -45,7 +45,9 @@ void add_disk_report(const char* setting, const std::string& directory, std::vec
                      .device = device,
                      .remote = remote_source_of(device),
                      .free_bytes = std::uint64_t{space.f_bavail} * space.f_frsize,
-                     .total_bytes = std::uint64_t{space.f_blocks} * space.f_frsize});
+                     .total_bytes = std::uint64_t{space.f_blocks} * space.f_frsize,
+                     .free_inodes = space.f_favail,
+                     .total_inodes = space.f_files});
   }
 }
 

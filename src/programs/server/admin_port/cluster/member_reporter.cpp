@@ -105,6 +105,9 @@ class FrontTour {
     }
     std::ranges::sort(inquiry_.sessions);
     report_.time_ms = unsigned_ms(wall_);
+    if (inquiry_.wants_checkup) {
+      report_.checkup = admin::Checkup{};  // The tour adds only what the client loops know.
+    }
     for (admin::EndReport& end : report_.ends) {
       end.seen_ms = outages.seen_ms(end.zxid, now_, report_.time_ms);
     }
@@ -132,6 +135,11 @@ class FrontTour {
   void visit(replica::Front& front) {
     connections_ += front.stats().connections;
     watches_ += front.watches().watch_count();
+    if (const replica::FrontStats& stats = front.stats();
+        report_.checkup && stats.ahead_zxid != Zxid{} && wall_ms(stats.ahead_at) > report_.checkup->ahead_ms) {
+      report_.checkup->ahead_zxid = stats.ahead_zxid;
+      report_.checkup->ahead_ms = wall_ms(stats.ahead_at);
+    }
     if (inquiry_.wants_traffic) {
       add_traffic(front);
     } else if (!inquiry_.sessions.empty()) {
@@ -300,6 +308,10 @@ void MemberReporter::report(const admin::Inquiry& inquiry, Receiver receiver) {
         checkup.zookeeper_leader = sources_.zookeeper_leader();
         checkup.file_difference = sources_.file_difference();
         visit_fronts(inquiry, [found = std::move(checkup), last = std::move(then)](admin::Report report) mutable {
+          if (report.checkup) {
+            found.ahead_zxid = report.checkup->ahead_zxid;
+            found.ahead_ms = report.checkup->ahead_ms;
+          }
           report.checkup = std::move(found);
           last(std::move(report));
         });

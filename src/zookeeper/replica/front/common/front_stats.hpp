@@ -80,6 +80,10 @@ struct FrontStats : FrontCounters {
   std::int64_t reply_bytes_last = -1;
   std::int64_t reply_bytes_min = -1;
   std::int64_t reply_bytes_max = -1;
+  // The last client that was refused because it has seen a later zxid than the whole cluster: that zxid, which
+  // is 0 if there was none, and the time. add() leaves these two alone.
+  Zxid ahead_zxid{};
+  MonoTime ahead_at{};
 
   void add(const FrontStats& other);  // Merges in another front of the same server.
 };

@@ -152,6 +152,8 @@ bool SessionHandshake::has_session_of(const wire::ConnectRequest& wanted) const 
 // . At first the client is only disconnected. It is told that its session has expired once it has tried
 // for a session timeout, and the tree no longer has the session. Rejected attempts do not keep a session alive.
 void SessionHandshake::turn_away_ahead(Connection& connection, const wire::ConnectRequest& wanted) {
+  stats_.ahead_zxid = wanted.last_zxid_seen;
+  stats_.ahead_at = clock_.now();
   if (stranded_.is_overdue(wanted.session, wanted.last_zxid_seen, connection.session.timeout_ms, clock_.now()) &&
       !has_session_of(wanted)) {
     refuse(connection, CloseReason::session_lost);
