@@ -89,8 +89,9 @@ int verify_backup_file(const std::string& file) {
   if (!backup) {
     return fail_command("verify", backup.error());
   }
-  print_line(fmt::format("OK: {} is an intact backup: {} znodes as of zxid 0x{:x}, {}", file, backup->znodes,
-                         raw(backup->zxid), past::time_text(raw(backup->time))));
+  // The backup scripts of `quorate init` and the Helm chart read the end of this line.
+  print_line(fmt::format("OK: {} is an intact backup: {} znodes as of zxid 0x{:x}, {}, of cluster {}", file,
+                         backup->znodes, raw(backup->zxid), past::time_text(raw(backup->time)), backup->cluster_id));
   return flush_stdout() ? 0 : static_cast<int>(server::ExitCode::unexpected);
 }
 
@@ -342,7 +343,10 @@ void add_backup(CLI::App& app, int& exit_code) {
   CLI::App* command =
       app.add_subcommand("backup", "Save a consistent snapshot of a running cluster to a file, and verify it");
   auto options = std::make_shared<backup::BackupOptions>();
-  command->add_option("file", options->file, "The backup file; an existing one is replaced")->required();
+  command
+      ->add_option("file", options->file,
+                   "The backup file; an existing one is replaced, or renamed if it is of another cluster")
+      ->required();
   const CLI::Validator filled([](const std::string& text) { return std::string(text.empty() ? "it is empty" : ""); },
                               "");
   command->add_option("--history", options->history, "Also save the server's history, as a tar archive")
@@ -390,6 +394,8 @@ void add_restore(CLI::App& app, int& exit_code) {
                      ->needs(journal));
   command->add_flag("--drop-protection", options->drops_protection,
                     "Also take back later ACLs, revocations and other restrictions");
+  command->add_flag("--yes", options->to.replaces_other_cluster,
+                    "With --set-aside, also replace the data of a cluster that does not descend from the backup's");
   command->callback([options, &exit_code] { exit_code = run_restore(*options); });
 }
 

@@ -487,9 +487,9 @@ void Adviser::write_source(const ServerReport& target) {
       shell_word(target.data_path) + (is_plain ? "" : fmt::format(" --myid {}", raw(target.server))) + journal;
   if (source.kind == Source::Kind::backup) {
     say(fmt::format("Copy {} to {}, unless it is there.", call_.backup_file, place_of(target)));
-    run_on(target,
-           fmt::format("quorate restore {} {}{}{} --set-aside", shell_word(call_.backup_file), to,
-                       source.has_journal ? fmt::format(" --to 0x{:x}", source.end.zxid) : "", log_flag(target)));
+    run_on(target, fmt::format("quorate restore {} {}{}{} --set-aside{}", shell_word(call_.backup_file), to,
+                               source.has_journal ? fmt::format(" --to 0x{:x}", source.end.zxid) : "", log_flag(target),
+                               replaces_other_cluster(source, target) ? " --yes" : ""));
   } else {
     run_on(target, fmt::format("quorate rescue {} {}{}{} --set-aside --yes", shell_word(from.data_path), to,
                                is_plain ? log_flag(from) : " --log-dir " + shell_word(from.log_path),

@@ -224,8 +224,9 @@ std::string describe_unused_backup(const ServerReports& reports, const Step& ste
   } else {
     text += fmt::format("Keep it: it cannot be told whether {} has all of its writes.", data);
   }
-  return text +
-         " To go on from it instead, stop all servers, run quorate restore with --set-aside on each, and start them. "
+  return text + " To go on from it instead, stop all servers, run quorate restore with --set-aside" +
+         (backup.cluster == kept.cluster ? "" : " --yes") +
+         " on each, and start them. "
          "That gives up what the servers hold now. Otherwise the writes that only the backup has stay lost." +
          describe_backup_rules(call);
 }

@@ -306,9 +306,10 @@ Result<std::string> restore(const Environment& environment, const RestoreOptions
   std::vector<KnownRules> known = read_known_rules(environment, options.to.paths);
   const std::optional<formats::DataEnd> complete = read_complete_end(environment.disk, options.to);
   Result<SavedState> state = options.read_backup();
-  if (!state) {
+  if (const Result<void> fits = state ? target.refuse_other_cluster(state->backup) : std::unexpected(state.error());
+      !fits) {
     target.abandon();
-    return std::unexpected(state.error());
+    return std::unexpected(fits.error());
   }
   std::string point =
       fmt::format("zxid 0x{:x} of {}", state->end.zxid, describe_time(state->restored.tree.last_cluster_time()));

@@ -166,6 +166,10 @@ bool is_outdated_directory(const ServerReport& report, const ServerReports& repo
          });
 }
 
+bool replaces_other_cluster(const Source& source, const ServerReport& target) {
+  return !target.is_empty() && target.end.cluster != source.end.cluster;
+}
+
 const ServerReport& report_at(const ServerReports& reports, NodeId server) {
   const auto found = std::ranges::find(reports, server, &ServerReport::server);
   ensure(found != reports.end(), "a step names only listed servers");

@@ -56,4 +56,7 @@ struct Side {
 
 [[nodiscard]] const ServerReport& report_at(const ServerReports& reports, NodeId server);
 
+// Whether restoring `source` on `target` needs the operator's consent, which the doctor's command then gives.
+[[nodiscard]] bool replaces_other_cluster(const Source& source, const ServerReport& target);
+
 }  // namespace quorate::recovery

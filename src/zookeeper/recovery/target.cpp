@@ -7,13 +7,40 @@
 #include "replicated_log/host/disk/loss_files.hpp"
 #include "replicated_log/host/startup/empty_guard.hpp"
 #include "replicated_log/storage/whole_file.hpp"
+#include "support/base/text.hpp"
 #include "zookeeper/wire/disk/content_format.hpp"
 
 namespace quorate::recovery {
 
+namespace {
+
+// Whether `cluster`, whose data is in `paths`, is the source of `backup` or descends from it. The id shows an accepted
+// loss and a restore of this very backup. A restore or a rescue records its source in the directory that it writes,
+// and the data that it has set aside may record the source before that.
+bool descends_from_backup(storage::Disk& disk, const storage::Paths& paths, const paxos::ClusterId& cluster,
+                          const paxos::Backup& backup) {
+  const auto has_line_of_source = [&backup](std::uint64_t high) {
+    return high == backup.source.high || paxos::is_successor({.high = high}, backup.source);
+  };
+  if (has_line_of_source(cluster.high) || paxos::is_restored_from(cluster, backup)) {
+    return true;
+  }
+  const auto origin = host::read_origin(disk, paths.data).value_or(std::nullopt);
+  if (!origin || has_line_of_source(origin->end.cluster)) {
+    return origin.has_value();
+  }
+  storage::DataDirectory aside(wire::content_format, disk, storage::set_aside_paths(paths));
+  const auto earlier = host::read_origin(disk, aside.paths().data).value_or(std::nullopt);
+  return earlier && has_line_of_source(earlier->end.cluster) && aside.read_identity().value_or(false) &&
+         aside.identity().cluster_high == origin->end.cluster;
+}
+
+}  // namespace
+
 Target::Target(const Environment& environment, TargetOptions options)
     : environment_(environment),
       sets_aside_(options.sets_aside),
+      replaces_other_cluster_(options.replaces_other_cluster),
       directory_(wire::content_format, environment.disk, std::move(options.paths)),
       staged_(wire::content_format, environment.disk, directory_.paths().data, host::restore_folder) {}
 
@@ -79,6 +106,24 @@ Result<bool> Target::claim() {
     return std::unexpected(begun.error());
   }
   return false;
+}
+
+Result<void> Target::refuse_other_cluster(const paxos::Backup& backup) {
+  storage::DataDirectory present(wire::content_format, environment_.disk, directory_.paths());
+  // Data whose cluster cannot be found out is too damaged to serve.
+  if (!sets_aside_ || replaces_other_cluster_ || !present.read_or_infer_identity(NodeId{}).value_or(false)) {
+    return {};
+  }
+  const paxos::ClusterId cluster{.high = present.identity().cluster_high, .low = present.identity().cluster_low};
+  if (cluster.high == 0 || descends_from_backup(environment_.disk, present.paths(), cluster, backup)) {
+    return {};
+  }
+  const auto name = [](const paxos::ClusterId& id) { return hex_digits(id.high) + hex_digits(id.low); };
+  return failure(ErrorCode::refused,
+                 fmt::format("the backup is of cluster {}, but {} holds cluster {}, which is not known to descend from "
+                             "it. Nothing was changed. Check that this is the right backup and the right machine. To "
+                             "replace that data, add --yes",
+                             name(backup.source), present.paths().data, name(cluster)));
 }
 
 void Target::abandon() {

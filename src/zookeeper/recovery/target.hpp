@@ -24,6 +24,9 @@ class Target {
   // Locks the directory, and marks it as unfinished, so that no empty cluster starts from it. If the same
   // command was interrupted while it replaced the data, this completes that work instead, and returns true.
   Result<bool> claim();
+  // Error: refused, if the directory holds a cluster that is neither the source of `backup` nor known to descend from
+  // it, and the operator has not consented. Call it after claim().
+  Result<void> refuse_other_cluster(const paxos::Backup& backup);
   // Takes back what claim() has created. Call it if the source turns out to be unusable.
   void abandon();
   // Replaces the directory's data with that of `survivor`, whose sessions must have ended, for the server `node`.
@@ -37,6 +40,7 @@ class Target {
 
   const Environment& environment_;
   const bool sets_aside_;
+  const bool replaces_other_cluster_;
   storage::DataDirectory directory_;
   host::StagedState staged_;
   bool did_exist_ = true;

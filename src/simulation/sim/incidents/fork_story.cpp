@@ -138,9 +138,10 @@ bool ForkStory::roll_back() {
     } else if (site_.prng.chance(1, 2)) {
       machine.disk.erase_all("data/history");
     }
-    if (!recovery::restore(site_.environment(machine.disk), {.read_backup = [this] { return site_.read_backup(); },
-                                                             .to = {.paths = machine.paths(), .sets_aside = true},
-                                                             .node = machine.id()})) {
+    if (!recovery::restore(site_.environment(machine.disk),
+                           {.read_backup = [this] { return site_.read_backup(); },
+                            .to = {.paths = machine.paths(), .sets_aside = true, .replaces_other_cluster = true},
+                            .node = machine.id()})) {
       return false;
     }
   }

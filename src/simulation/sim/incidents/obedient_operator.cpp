@@ -246,7 +246,10 @@ Result<void> ObedientOperator::write_source(const Step& step, const host::Server
     from = {.data = "data/copy", .log = "data/copy"};
   }
   const recovery::Environment environment = site_.environment(target.disk);
-  const recovery::TargetOptions to{.paths = target.paths(), .sets_aside = true};
+  const recovery::TargetOptions to{
+      .paths = target.paths(),
+      .sets_aside = true,
+      .replaces_other_cluster = recovery::replaces_other_cluster(source, recovery::report_at(reports, step.target))};
   const std::string journal = source.has_journal ? from.data + "/history" : "";
   const auto read = [this](const Result<std::string>& report) {
     oracle_.restrictions().read(report.value_or(""));

@@ -128,6 +128,30 @@ TEST_F(WayOn, zxids_rise_from_restore_to_restore_and_stay_exact_in_json) {
   EXPECT_LT(last, std::int64_t{1} << 53);
 }
 
+TEST_F(WayOn, a_backup_of_another_cluster_replaces_data_only_with_consent) {
+  const auto restore_foreign = [this](bool consents) {
+    const auto read_foreign = [this] {
+      Result<recovery::SavedState> state = site.read_backup();
+      state->backup.source.high ^= 1U;
+      state->backup.fingerprint ^= 1U;
+      state->end.cluster = state->backup.source.high;
+      return state;
+    };
+    return recovery::restore(site.environment(machine.disk),
+                             {.read_backup = read_foreign,
+                              .to = {.paths = machine.paths(), .sets_aside = true, .replaces_other_cluster = consents},
+                              .node = machine.id()});
+  };
+  const auto identity = machine.disk.contents("data/identity");
+  const Result<std::string> refused = restore_foreign(false);
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().message.contains("add --yes")) << refused.error().message;
+  EXPECT_EQ(machine.disk.contents("data/identity"), identity);
+  EXPECT_EQ(machine.disk.count("data/restore.unfinished"), 0U);
+  EXPECT_TRUE(restore_foreign(true));
+  EXPECT_TRUE(restore_foreign(false)) << "the backup's cluster is now the ancestor";
+}
+
 TEST_F(WayOn, the_report_says_how_long_locks_stay_and_clients_must_wait) {
   const std::string report = restore(true).value();
   for (const char* const words : {"1 ephemeral znodes stay for their session timeouts (up to 40 s)",
