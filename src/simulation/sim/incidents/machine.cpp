@@ -26,7 +26,7 @@ Machine::Machine(const Surroundings& around, NodeId id, const host::ClusterOptio
 void Machine::start(bool is_told_to_found) {
   if (!is_running() && !is_gone) {
     around_.trace.event(id(), "report", "the server is started");
-    around_.network.set_power(id(), true);
+    around_.network.set_power(place.value_or(id()), true);
     options_.cluster.is_told_to_found = is_told_to_found;
     restart(host::RestartReason::start_again);
   }
@@ -110,8 +110,8 @@ void Machine::open(MachineStart start) {
 
 template <class Stage>
 void Machine::run_stage(std::unique_ptr<Stage> stage, bool (*note)(const Stage&, MachineStart&)) {
-  waiting_->process.emplace(around_, StageProcess::Machine{id(), false, clock_, never_paused_}, peers_, *stage,
-                            [this, note, &running = *stage](const Result<void>& turned) {
+  waiting_->process.emplace(around_, StageProcess::Machine{place.value_or(id()), false, clock_, never_paused_}, peers_,
+                            *stage, [this, note, &running = *stage](const Result<void>& turned) {
                               if (turned && !running.is_over(clock_.monotonic(around_.scheduler.now()))) {
                                 return;
                               }

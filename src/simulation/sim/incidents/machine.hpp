@@ -27,6 +27,7 @@ class Machine {
 
   [[nodiscard]] NodeId id() const { return options_.node; }
   [[nodiscard]] const storage::Paths& paths() const { return options_.paths; }
+  [[nodiscard]] const host::ClusterOptions& cluster_options() const { return options_.cluster; }
   [[nodiscard]] bool is_running() const { return member_ || waiting_; }
   // Returns null unless the server runs as a member.
   [[nodiscard]] MemberProcess* member() const { return member_.get(); }
@@ -38,6 +39,8 @@ class Machine {
   Disk disk;
   std::optional<Disk> hidden;  // A volume that is not mounted, or the directory below the mount.
   bool is_gone = false;
+  // The machine's place in the network, if that is not its server's id. Such a machine must never become a member.
+  std::optional<NodeId> place;
 
  private:
   // A start that waits for other servers.

@@ -132,6 +132,9 @@ void ObedientOperator::follow(const Step& step, const recovery::Advice& advice, 
   if (fetch_rules(advice)) {
     return;
   }
+  if (step.cause && step.cause->kind == recovery::KnownCause::Kind::swapped) {
+    return swap_back(step, reports);
+  }
   if (step.kind != Step::Kind::choose) {
     oracle_.read_loss(advice.loss);
   }
@@ -144,8 +147,7 @@ void ObedientOperator::follow(const Step& step, const recovery::Advice& advice, 
     case Step::Kind::check_mounts:
       return check_mounts(step);
     case Step::Kind::choose:
-      said_.kept = step.sides[chooses_freely_ ? site_.prng.below(step.sides.size()) : 0].best;
-      return;
+      return choose(step);
     case Step::Kind::add_voter:
       site_.machines.front().is_gone = false;
       site_.machines.front().disk.replace();
@@ -188,6 +190,27 @@ void ObedientOperator::follow(const Step& step, const recovery::Advice& advice, 
         return std::ranges::all_of(site_.machines,
                                    [](const Machine& each) { return each.takes_clients() || !each.is_running(); });
       });
+  }
+  visited_.clear();
+}
+
+// Where the doctor recommends no side, the operator keeps the one that it names as longer than the serving one.
+void ObedientOperator::choose(const Step& step) {
+  const auto rival = std::ranges::find_if(step.sides, &recovery::Side::rivals_serving);
+  const NodeId usual = rival != step.sides.end() ? rival->best : step.sides.front().best;
+  said_.kept = chooses_freely_ ? step.sides[site_.prng.below(step.sides.size())].best : usual;
+}
+
+void ObedientOperator::swap_back(const Step& step, const host::ServerReports& reports) {
+  oracle_.note_intervention();
+  std::map<NodeId, Disk> volumes;
+  for (const NodeId id : step.servers) {
+    site_.at(id).stop();
+    volumes.emplace(recovery::report_at(reports, id).owner, site_.at(id).disk);
+  }
+  for (const auto& [owner, volume] : volumes) {
+    site_.at(owner).disk = volume;
+    site_.at(owner).disk.restart();
   }
   visited_.clear();
 }

@@ -31,6 +31,8 @@ class ObedientOperator {
   // Returns whether the advice has sent the operator to another host for the changes of rules there.
   bool fetch_rules(const recovery::Advice& advice);
   void check_mounts(const recovery::Step& step);
+  void choose(const recovery::Step& step);
+  void swap_back(const recovery::Step& step, const host::ServerReports& reports);
   void replace_data(const recovery::Step& step, const host::ServerReports& reports);
   Result<void> write_source(const recovery::Step& step, const host::ServerReports& reports);
   // Runs a command. Returns false if it was interrupted and not repeated, so that the operator asks the doctor again.

@@ -6,6 +6,7 @@
 #include "simulation/sim/incidents/fork_story.hpp"
 #include "simulation/sim/incidents/incident_maker.hpp"
 #include "simulation/sim/incidents/obedient_operator.hpp"
+#include "simulation/sim/incidents/rehearsal.hpp"
 #include "simulation/sim/plan/quorum_scenarios.hpp"
 #include "support/base/generic/collect.hpp"
 
@@ -47,6 +48,12 @@ Incident incident_of(std::uint64_t seed) {
     incident.fates.assign(3, Fate::gone);
     incident.fates[raw(incident.hung) - 1] = Fate::intact;
     incident.fates.resize(prng.chance(1, 4) ? 3 : 4, Fate::intact);
+  } else if (seed % 42 == 1) {
+    incident.story = Story::rehearsal;
+    incident.has_trials = false;
+    incident.is_guarded = prng.chance(1, 2);
+    incident.voters = prng.chance(1, 4) ? 5 : 3;
+    code = 0;
   } else if (seed % 7 >= 4) {
     incident.story = seed % 7 == 6 ? Story::harmless : Story::fork;
     incident.has_trials = false;
@@ -77,6 +84,9 @@ Incident incident_of(std::uint64_t seed) {
 }
 
 std::string describe_incident(const Incident& incident) {
+  if (incident.story == Story::rehearsal) {
+    return "a rehearsal beside production";
+  }
   if (incident.story != Story::fates) {
     return incident.story == Story::fork       ? "a fork"
            : incident.story == Story::rollback ? "a rollback"
@@ -150,7 +160,9 @@ Report run_incident(const Plan& plan, const Trace::Sink& sink) {
   site.watch = [&oracle] { oracle.watch(); };
   incidents::ForkStory story(site, incident, oracle);
   const bool returns = incident.story == Story::fates && meet_fates(site, incident, oracle, person);
-  if (incident.story != Story::fates) {
+  if (incident.story == Story::rehearsal) {
+    incidents::run_rehearsal(site, oracle, person);
+  } else if (incident.story != Story::fates) {
     story.run(person);
   }
   if (!site.judges.violation()) {
@@ -166,6 +178,7 @@ Report run_incident(const Plan& plan, const Trace::Sink& sink) {
   report.simulated_us = raw(site.scheduler.now());
   report.steps = site.scheduler.steps();
   report.answered = oracle.written();
+  report.goals["rehearsals"] = incident.story == Story::rehearsal ? 1 : 0;
   report.goals["forks"] = incident.story == Story::fork ? 1 : 0;
   report.goals["lost rules that were repeated"] = story.repeated_rules();
   report.goals["members that returned late"] = returns ? 1 : 0;

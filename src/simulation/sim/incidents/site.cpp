@@ -66,6 +66,17 @@ Machine* Site::find_serving() {
   return found == machines.end() ? nullptr : &*found;
 }
 
+std::unique_ptr<Machine> Site::make_spare(const Machine& like) {
+  const NodeId place{machines.size() + 1};
+  host::ClusterOptions cluster = like.cluster_options();
+  cluster.servers[raw(like.id()) - 1] = node::parse_line(like.id(), place_of(place, raft::MemberRole::voter)).value();
+  const Surroundings around{
+      .scheduler = scheduler, .network = network_, .judges = unused_judges_, .trace = trace_, .knobs = knobs_};
+  auto spare = std::make_unique<Machine>(around, like.id(), cluster, like.paths(), prng);
+  spare->place = place;
+  return spare;
+}
+
 recovery::Environment Site::environment(Disk& disk) {
   return {.disk = disk,
           .now = [this] { return Clock::true_time(scheduler.now()); },

@@ -31,7 +31,7 @@ enum class Fate : std::uint8_t {
 };
 
 // In a story other than `fates`, all disks are sound. See ForkStory.
-enum class Story : std::uint8_t { fates, fork, harmless, rollback };
+enum class Story : std::uint8_t { fates, fork, harmless, rollback, rehearsal };
 
 struct Incident {
   std::vector<Fate> fates{};  // The voters come first.
@@ -64,6 +64,9 @@ class Site : private Immovable {
   [[nodiscard]] Machine& at(NodeId id) { return machines[raw(id) - 1]; }
   // Returns a machine that serves clients, or null.
   [[nodiscard]] Machine* find_serving();
+
+  // Returns a machine that no member lists. It has a copy of the file of `like`, with its own address in that line.
+  [[nodiscard]] std::unique_ptr<Machine> make_spare(const Machine& like);
 
   // The environment of a command that runs on this disk.
   [[nodiscard]] recovery::Environment environment(Disk& disk);

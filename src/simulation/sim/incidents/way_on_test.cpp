@@ -289,6 +289,38 @@ TEST(ObedientOperator, a_rescue_reports_no_loss_that_the_journal_has_made_good) 
   EXPECT_GT(complete, 0U);
 }
 
+TEST(ObedientOperator, keeps_production_beside_a_rehearsal) {
+  std::size_t choices = 0;
+  Plan plan;
+  for (plan.seed = 4201; plan.seed < 4700; plan.seed += 42) {
+    const Report report = run_incident(plan, nullptr);
+    ASSERT_FALSE(report.violation) << "seed " << plan.seed << ": " << report.violation->words;
+    EXPECT_EQ(report.goals.at("rehearsals"), 1U) << plan.seed;
+    choices += report.goals.count("step choose");
+  }
+  EXPECT_GT(choices, 0U);
+}
+
+TEST(ObedientOperator, moves_swapped_volumes_back_and_keeps_the_cluster) {
+  const Incident incident{.fates = {Fate::intact, Fate::intact, Fate::intact}, .voters = 3};
+  Site site(incident, 1, nullptr);
+  Oracle oracle(site, incident);
+  ASSERT_TRUE(IncidentMaker(site, incident, oracle).make());
+  const Disk first = site.machines[0].disk;
+  site.machines[0].disk = site.machines[1].disk;
+  site.machines[1].disk = first;
+  for (Machine& machine : site.machines) {
+    machine.start();
+  }
+  site.run(20'000);
+  EXPECT_EQ(site.find_serving(), nullptr);
+  const std::uint64_t cluster = site.machines.back().member()->cluster();
+  ObedientOperator(site, oracle).work();
+  oracle.judge();
+  ASSERT_FALSE(site.judges.violation()) << site.judges.violation()->words;
+  EXPECT_EQ(site.find_serving()->member()->cluster(), cluster);
+}
+
 TEST(ObedientOperator, holds_in_a_sample_of_incidents) {
   Plan plan;
   for (plan.seed = 1; plan.seed <= 200; ++plan.seed) {
