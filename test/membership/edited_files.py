@@ -243,6 +243,7 @@ def a_site_is_lost(options, is_gone_for_good):
         three.launch()
         four.launch()
         await_log(three, "start a majority of the present voters, which are 1, 2, 3. If they are gone for good")
+        await_log(three, "Taking lines out of the files cannot bring one back")
         three.stop()
         four.stop()
         if is_gone_for_good:
@@ -318,6 +319,12 @@ def two_servers_share_an_id(options):
         write_lines(cluster, [twin], (1, 2, 3), hosts={3: "127.0.0.13"})
         twin.launch()
         await_log(one, "stop it, put the new server's address into its line in every file")
+
+        def names_the_twin():
+            answer = json.loads(web.get(one.admin_port, "/api/v1/doctor").body)
+            return answer["step"]["id"] == "none" and "another machine" in answer["step"]["reason"]
+
+        waiting.until(names_the_twin, 30, "the doctor shows the member, and names the other machine", every=0.3)
         three.stop()
         await_finding(one, "member_unhealthy", "delete its line in every file")
         write_lines(cluster, (one, two), (1, 2, 3), hosts={3: "127.0.0.13"})

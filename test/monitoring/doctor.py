@@ -76,6 +76,18 @@ def a_backup_that_grows_old(options):
             check("old_backup" not in str(findings_of(options, server)), "the finding stays")
 
 
+def a_client_from_the_future_and_no_lock_file(options):
+    with alone(options) as server:
+        client = protocol.Connection(server.port)
+        client.send_raw(protocol.frame(protocol.connect_request(30000, last_zxid=1 << 40)))
+        finds(options, server, "clients_ahead", "warning", "such as 0x10000000000", on=[1])
+        client.close()
+        (server.data / "quorate.lock").unlink()
+        done = subprocess.run([options.quorate, "doctor", "--config", server.config_path, "--json"],
+                              capture_output=True, text=True, timeout=120)
+        same(json.loads(done.stdout)["rows"][0]["state"], "serving", "the state without the lock file")
+
+
 def another_build(options, directory):
     """A copy of the binary that names another commit."""
     commit = re.search(rb"\((\S+),", subprocess.run([options.quorate, "--version"], capture_output=True).stdout)[1]
@@ -276,6 +288,12 @@ def little_disk_and_memory(options):
             for megabytes, severity in ((200, "warning"), (100, "critical")):
                 subprocess.run(["mount", "-o", f"remount,size={megabytes}m", disk.mount], check=True)
                 finds(options, server, "low_disk", severity, f"dataDir on server 1 has .* free of {megabytes}.0 MiB")
+            space = os.statvfs(disk.mount)
+            inodes = space.f_files - space.f_ffree + 1
+            subprocess.run(["mount", "-o", f"remount,size=400m,nr_inodes={inodes + 1}", disk.mount], check=True)
+            for number in range(2):
+                subprocess.run(["touch", disk.mount / f"filler-{number}"], check=False, capture_output=True)
+            finds(options, server, "low_disk", "critical", "free inodes")
     finally:
         disk.close()
 
@@ -416,6 +434,7 @@ def main():
                           (a_cap_that_is_reached, True), (a_damaged_member, True), (teams_in_an_open_tree, True),
                           (revocation_lists_and_members_that_refuse, True),
                           (a_file_system_without_creation_times, True), (a_backup_that_grows_old, True),
+                          (a_client_from_the_future_and_no_lock_file, True),
                           (certificates_near_expiry, True), (little_disk_and_memory, has_mounts),
                           (three_hosts_and_one_file_server, has_mounts), (unprotected_ports, has_network)):
         name = case.__name__.replace("_", " ")

@@ -72,7 +72,8 @@ std::optional<KnownCause> find_removed(const ServerReports& reports, const Serve
            !std::ranges::contains(other.voter_sets.front().members, report.server, &formats::LoggedVoter::id);
   };
   const bool is_left_out = report.is_voter && report.is_running() && std::ranges::any_of(reports, serves_without_it);
-  if (!report.is_removed || !(is_left_out || std::ranges::all_of(reports, is_silent))) {
+  if (!report.is_removed || report.state == ServerReport::State::serving ||
+      !(is_left_out || std::ranges::all_of(reports, is_silent))) {
     return std::nullopt;
   }
   return KnownCause{
