@@ -13,6 +13,7 @@ struct TargetOptions {
   storage::Paths paths;
   bool sets_aside = false;        // Data that is already there is set aside. Otherwise the directory must be empty.
   bool waives_lock_hold = false;  // The new cluster gives out locks at once, even if writes may be lost.
+  bool replaces_other_cluster = false;  // The operator consents to setting an unrelated cluster's data aside.
 };
 
 class Target {
