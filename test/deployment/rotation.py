@@ -241,6 +241,15 @@ def follow_the_charts_script(desk, server):
         kept = sorted(path.stem for path in desk.home.glob("backups/*"))
         check(kept == ["zk-20200101-000000", "zk-not-uploaded"] if code else len(kept) == 1, f"{kept} are kept")
     same(sorted(path.suffix for path in desk.home.glob("far/zk-*")), [".backup", ".tar"], "the chart's uploads")
+    (newest,) = desk.home.glob("backups/*")
+    newest.rename(desk.home / "backups/zk-20200102-000000.backup")
+    empty = web.with_admin(servers.tested(desk.options)).start()
+    try:
+        desk.run("bash", "-c", script, NAME="zk", KEEP="1", ADMIN=f"127.0.0.1:{empty.admin_port}",
+                 PATH=f"{desk.home}:{os.environ['PATH']}")
+        same(len(list(desk.home.glob("backups/*"))), 2, "the backups after an empty start")
+    finally:
+        empty.destroy()
 
 
 def only_an_uploaded_backup_counts(desk):

@@ -229,7 +229,7 @@ def commands_keep(options, counter):
         narrow.settings.update(settings)
         for source in ([backup], [old_backup, "--history", server.data / "history", "--to", zxid]):
             narrow.stop()
-            run_at(options, None, "restore", source[0], narrow.data, *source[1:], "--set-aside")
+            run_at(options, None, "restore", source[0], narrow.data, *source[1:], "--set-aside", "--yes")
             client = (wide_session if settings else synced)(narrow.start())
             same([next_number(client, "/a/b") for _ in range(2)], [counter, counter + 1], f"numbers after {source}")
 

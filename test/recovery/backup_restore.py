@@ -11,7 +11,7 @@ from harness.backups import SETTINGS, admin_of, open_admin
 from harness.cases import check, same
 from harness.cluster import Cluster, figures, have_the_same_digests, running, synced
 from harness.command_line import SUPER, run
-from harness.exit_codes import DAMAGED, FAILED, INVALID
+from harness.exit_codes import DAMAGED, FAILED, INVALID, UNUSABLE
 from harness.writer import Writer
 
 
@@ -134,6 +134,40 @@ def admin_command(options):
     bad_files(options, server.home, body)
 
 
+def another_cluster(options):
+    """A server loses its directory by a slip in dataDir, and then for real. Its nightly job goes on."""
+    server = open_admin(servers.tested(options, SETTINGS)).start()
+    try:
+        same(protocol.opened(server.port).create("/kept", b"x").error, 0, "create")
+        file = server.home / "nightly"
+        job = ("backup", file, "--history", server.home / "journal", "--admin", admin_of(server), *SUPER)
+        for _ in range(2):
+            run(options, *job)
+        same(list(server.home.glob("nightly.*")), [], "kept backups of the same cluster")
+        old_id = run(options, "verify", file).split()[-1]
+        server.stop()
+        server.settings["dataDir"] = f"{server.data}  # on the SSD"
+        same(server.launch().process.wait(60), UNUSABLE, "exit code with a comment in dataDir")
+        said = run(options, "check-config", server.config_path, code=UNUSABLE)
+        check("dataDir has a comment" in said, said)
+        empty = server.home / "empty"
+        server.settings["dataDir"] = str(empty)
+        server.start()
+        run(options, *job)
+        good = server.home / f"nightly.{old_id}"
+        check(good.exists() and (server.home / f"journal.{old_id}").exists(), "the only good backup is gone")
+        new_id = run(options, "verify", file).split()[-1]
+        server.stop()
+        said = run(options, "restore", good, empty, "--set-aside", code=FAILED)
+        check(old_id in said and new_id in said, f"the clusters are not named: {said}")
+        for consent in (["--yes"], []):  # The second time, the backup is of the cluster's ancestor.
+            run(options, "restore", good, empty, "--set-aside", *consent)
+            same(protocol.opened(server.start().port).get("/kept").body[0], b"x", "the data")
+            server.stop()
+    finally:
+        server.destroy()
+
+
 def bad_files(options, home, good):
     """From a stand-in for the admin server, and from the disk."""
     middle = len(good) // 2
@@ -167,6 +201,7 @@ def main():
     report = cases.Report(options.only)
     report.run("a loaded cluster is backed up at a follower and restored", cluster_round_trip, options)
     report.run("the admin command, and bad files", admin_command, options)
+    report.run("nothing replaces another cluster's backup or data unasked", another_cluster, options)
     report.finish()
 
 
