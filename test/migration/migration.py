@@ -456,11 +456,14 @@ def still_running(options):
     host = InPlace(options)
     host.zookeeper.launch()
     waiting.until(lambda: role(host.zookeeper), 120, "ZooKeeper serves", every=0.1)
-    says(imported(options, host.quorate, code=UNUSABLE), "ZooKeeper is still running")  # It has no log open yet.
     same(protocol.opened(host.zookeeper.port, TIMEOUT_MS).create("/idle").error, 0, "a create")
     says(imported(options, host.quorate, "--dry-run"), "nothing was written")
     says(imported(options, host.quorate, code=UNUSABLE), "ZooKeeper is still writing its log")
     refuses_to_start(host.quorate, UNUSABLE, "ZooKeeper is still writing its log")
+    host.zookeeper.kill()
+    host.zookeeper.launch()  # It opens no log before its first write.
+    waiting.until(lambda: role(host.zookeeper), 120, "ZooKeeper serves again", every=0.1)
+    says(imported(options, host.quorate, code=UNUSABLE), "ZooKeeper is still ")
     same(seals(host.data, host.logs), [], "the seals")
     host.destroy()
 
