@@ -144,12 +144,17 @@ std::optional<KnownCause> find_unlisted_holder(const ServerReports& reports, con
 std::optional<KnownCause> find_known_cause(const ServerReports& reports, const std::vector<NodeId>& gone, NodeId kept) {
   const bool is_down = !does_any_serve(reports);
   for (const ServerReport& report : reports) {
-    std::optional<KnownCause> cause = find_incompatible(reports, report);
-    cause = cause ? cause : find_twin(reports, report);
+    if (auto cause = find_incompatible(reports, report)) {
+      return cause;
+    }
+    if (auto cause = find_twin(reports, report)) {
+      return cause;
+    }
     // If the members are said to be gone, a removed server's data may be the best that is left.
-    cause = cause || (is_down && !gone.empty()) ? cause : find_removed(reports, report);
-    cause = cause || !is_down ? cause : find_unlisted_holder(reports, report, gone);
-    if (cause) {
+    if (auto cause = find_removed(reports, report); cause && (!is_down || gone.empty())) {
+      return cause;
+    }
+    if (auto cause = find_unlisted_holder(reports, report, gone); cause && is_down) {
       return cause;
     }
   }

@@ -520,8 +520,12 @@ void PeerService::tell_other_cluster(MonoTime now) {
 }
 
 bool PeerService::is_removed() const {
+  const raft::Core& core = node_.core();
+  const auto is_self = [this](const raft::RemovedMember& gone) {
+    return gone.id == options_.node && gone.incarnation_high == self_.incarnation.high;
+  };
   // The port remembers a refusal for good, so it counts only while some peer goes on refusing.
-  return node_.contact().is_removed() ||
+  return std::ranges::any_of(core.configuration_at(core.commit_index()).configuration.removed, is_self) ||
          (port_.is_removed() && !is_led(turn_) &&
           std::ranges::contains(port_.troubles(), formats::PeerTrouble::Kind::refusing, &formats::PeerTrouble::kind));
 }
