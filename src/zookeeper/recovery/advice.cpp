@@ -12,6 +12,7 @@
 #include "support/base/text.hpp"
 #include "zookeeper/recovery/loss_text.hpp"
 #include "zookeeper/recovery/repeated_abort.hpp"
+#include "zookeeper/recovery/replaced_cluster.hpp"
 #include "zookeeper/recovery/report_text.hpp"
 #include "zookeeper/recovery/step_names.hpp"
 
@@ -131,7 +132,8 @@ Advice Adviser::advise() {
   offer_trust();
   offer_rules();
   explain();
-  advice_.reason = describe_abort() + describe_copies() + describe_observers() + advice_.reason;
+  advice_.reason =
+      describe_abort() + describe_copies() + describe_observers() + describe_superseded(reports_) + advice_.reason;
   explain_unused_data();
   if (step_.kind == Step::Kind::look || step_.kind == Step::Kind::check_network || step_.kind == Step::Kind::read_log) {
     advice_.reason += quote_logs(reports_, step_.servers);
@@ -421,9 +423,9 @@ void Adviser::choose() {
 }
 
 void Adviser::restart_with_new_data() {
-  advice_.reason = step_.source
-                       ? describe_source()
-                       : fmt::format("The cluster serves, and {} cannot join it with the present data.", servers_);
+  advice_.reason = step_.source ? describe_source()
+                                : fmt::format("The cluster {}, and {} cannot join it with the present data.",
+                                              step_.sides.front().is_serving ? "serves" : "can go on", servers_);
   if (!step_.fenced.empty()) {
     say(
         fmt::format("Make sure that {} can never start with the old data again. That is a quorum, and would serve as a "
@@ -483,8 +485,9 @@ void Adviser::write_source(const ServerReport& target) {
   // A rescue in place of an intact directory needs no --myid, and needs --log-dir only if the log is elsewhere.
   const bool is_plain = source.kind == Source::Kind::directory && source.server == target.server &&
                         target.directory == ServerReport::Directory::own && target.damage == ServerReport::Damage::none;
-  const std::string to =
-      shell_word(target.data_path) + (is_plain ? "" : fmt::format(" --myid {}", raw(target.server))) + journal;
+  const std::string to = shell_word(target.data_path) +
+                         (is_plain ? "" : fmt::format(" --myid {}", raw(target.server))) + journal +
+                         (keeps_every_write(reports_, step_, call_) ? " --no-lock-wait" : "");
   if (source.kind == Source::Kind::backup) {
     say(fmt::format("Copy {} to {}, unless it is there.", call_.backup_file, place_of(target)));
     run_on(target, fmt::format("quorate restore {} {}{}{} --set-aside{}", shell_word(call_.backup_file), to,

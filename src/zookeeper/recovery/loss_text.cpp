@@ -103,16 +103,22 @@ std::string find_sign_of_loss(const ServerReports& reports, const Step& step, co
                              : fmt::format("{} could commit without this server", host::servers_named(step.fenced));
 }
 
-// Says how likely it is that the cluster has acknowledged writes after the source's end.
-std::string describe_later_writes(const ServerReports& reports, const Step& step, const Source& source,
-                                  const Invocation& call) {
-  const DataEnd& end = source.end;
+// Returns the last entry that any log of the history of `end` is known to have had.
+Index last_known_entry(const ServerReports& reports, const DataEnd& end) {
   Index known = end.index;
   for (const ServerReport& report : reports) {
     if (report.end.cluster == end.cluster && !host::have_forked(end, host::history_of(report))) {
       known = std::max({known, report.lost_through, report.end.index});
     }
   }
+  return known;
+}
+
+// Says how likely it is that the cluster has acknowledged writes after the source's end.
+std::string describe_later_writes(const ServerReports& reports, const Step& step, const Source& source,
+                                  const Invocation& call) {
+  const DataEnd& end = source.end;
+  const Index known = last_known_entry(reports, end);
   if (step.abort && end.index < step.abort->entry) {
     return fmt::format("Every earlier write is kept. The log goes up to entry {}.", raw(known));
   }
@@ -167,6 +173,12 @@ std::vector<GivenUp> given_up_by(const ServerReports& reports, const Step& step)
                                             : std::vector<GivenUp>();
 }
 
+bool keeps_every_write(const ServerReports& reports, const Step& step, const Invocation& call) {
+  return step.source && !step.abort && !step.witnesses.empty() &&
+         last_known_entry(reports, step.source->end) <= step.source->end.index &&
+         find_trace_of_loss(reports, *step.source, call).empty();
+}
+
 std::string describe_loss(const ServerReports& reports, const Step& step, const Invocation& call) {
   std::string loss;
   if (step.kind == Step::Kind::choose) {
@@ -182,8 +194,10 @@ std::string describe_loss(const ServerReports& reports, const Step& step, const 
                        describe_end(step.source->end), describe_later_writes(reports, step, *step.source, call));
     loss +=
         " The command carries over the restrictions that it finds on its own host, and names them. Known locks stay "
-        "for their session timeouts. A lost write may have granted another, so keep clients that "
-        "rely on locks away for maxSessionTimeout after the old cluster has stopped serving.";
+        "for their session timeouts.";
+    loss += keeps_every_write(reports, step, call) ? ""
+                                                   : " A lost write may have granted another, so creates of ephemeral "
+                                                     "znodes wait for 60 s or the longest session timeout.";
   }
   if (const std::string lost = describe_given_up(given_up_by(reports, step)); !lost.empty()) {
     append_item(loss, lost, "\n");

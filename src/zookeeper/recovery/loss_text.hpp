@@ -14,6 +14,10 @@ namespace quorate::recovery {
 // Returns the data on the servers that the step gives up.
 [[nodiscard]] std::vector<GivenUp> given_up_by(const ServerReports& reports, const Step& step);
 
+// Whether the step starts a new cluster from data that is shown to have every acknowledged write. That cluster need not
+// hold locks back.
+[[nodiscard]] bool keeps_every_write(const ServerReports& reports, const Step& step, const Invocation& call);
+
 // Returns an empty text if the step loses nothing.
 [[nodiscard]] std::string describe_loss(const ServerReports& reports, const Step& step, const Invocation& call);
 

@@ -9,6 +9,7 @@
 #include "replicated_log/raft/common/quorum.hpp"
 #include "zookeeper/recovery/observer_choice.hpp"
 #include "zookeeper/recovery/repeated_abort.hpp"
+#include "zookeeper/recovery/replaced_cluster.hpp"
 
 namespace quorate::recovery {
 
@@ -410,7 +411,7 @@ std::optional<Step> Diagnosis::choose() const {
 // The serving cluster has every write that it has acknowledged, so the other servers only have to join it.
 std::optional<Step> Diagnosis::rejoin() const {
   if (!is_serving()) {
-    return std::nullopt;
+    return give_up_replacement(reports_, sides_);
   }
   std::optional<Step> step = step_for(Kind::set_aside, [this](const ServerReport& report) {
     return !report.is_empty() && !(is_kept(report) && (report.state == State::serving || is_member(report)));

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "replicated_log/host/common/copy_rules.hpp"
+#include "replicated_log/paxos/restore.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/recovery/advice.hpp"
 
@@ -71,6 +72,26 @@ TEST_F(Reports, a_server_with_writes_only_in_memory_is_stopped_before_a_source_i
   EXPECT_TRUE(advise(reports, step, {.said = said}).loss.starts_with("Entries 51 to 70,"));
   reports[0].end = {.cluster = 7, .term = Term{2}, .index = Index{70}, .zxid = 70};
   EXPECT_EQ(kind(), go_on);
+}
+
+TEST_F(Reports, an_old_quorum_waits_for_a_choice_and_can_go_on_without_its_replacement) {
+  ServerReport& rescued = reports[2];
+  rescued.origin = DataEnd{.cluster = 7, .term = Term{2}, .index = Index{40}, .zxid = 40};
+  rescued.end = {.cluster = paxos::replacement_id({.source = {.high = 7}}, 1).high,
+                 .term = Term{3},
+                 .index = Index{45},
+                 .zxid = 9000};
+  rescued.incarnation = 99;
+  rescued.voter_sets = {formats::LoggedVoters{.members = {{NodeId{3}, 99, 103}}}};
+  rescued.state = ServerReport::State::serving;
+  const Advice choice = advise(reports, next_step(reports, said), {.said = said});
+  EXPECT_EQ(choice.id, "choose");
+  EXPECT_TRUE(choice.reason.starts_with("The cluster of servers 1, 2 elects no leader")) << choice.reason;
+  said.kept = NodeId{3};
+  EXPECT_EQ(next_step(reports, said).servers, (std::vector{NodeId{1}, NodeId{2}}));
+  said.kept = NodeId{1};
+  EXPECT_EQ(kind(), set_aside);
+  EXPECT_EQ(next_step(reports, said).servers, std::vector{NodeId{3}});
 }
 
 TEST_F(Reports, no_data_is_given_up_while_an_intact_quorum_runs) {

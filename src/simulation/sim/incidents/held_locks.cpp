@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "zookeeper/replica/common/lock_hold.hpp"
+
 namespace quorate::sim::incidents {
 
 namespace {
@@ -77,10 +79,11 @@ void HeldLocks::judge(Machine& machine, bool has_lost_writes) {
 }
 
 void HeldLocks::hand_over() {
-  constexpr std::int64_t wait_ms_max = 70'000;  // A lock that only a journal has shown stays for 60 s.
+  constexpr std::int64_t wait_ms_max = 70'000;  // A lock that only a journal has shown stays for 60 s, like a hold.
   const auto are_free = [this] {
     const Machine* const machine = site_.find_serving();
-    return machine != nullptr && machine->member()->replica().tree().ephemeral_count() == 0;
+    return machine != nullptr && machine->member()->replica().tree().ephemeral_count() == 0 &&
+           replica::find_lock_hold(machine->member()->replica().tree()) == nullptr;
   };
   Client second(site_);
   const bool has_passed_on = site_.run(wait_ms_max, are_free) && second.connect(*site_.find_serving()) &&

@@ -7,6 +7,7 @@
 #include "replicated_log/storage/whole_file.hpp"
 #include "zookeeper/recovery/accept_loss.hpp"
 #include "zookeeper/recovery/advice.hpp"
+#include "zookeeper/recovery/loss_text.hpp"
 #include "zookeeper/recovery/report_text.hpp"
 #include "zookeeper/recovery/rule_log.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
@@ -177,7 +178,7 @@ void ObedientOperator::follow(const Step& step, const recovery::Advice& advice, 
     }
     case Step::Kind::set_aside:
     case Step::Kind::go_on:
-      // Only one server returns later. If it cannot serve alone, it keeps its data, which is the harder case.
+      // The gone servers may return later. One that cannot serve alone keeps its data, which is the harder case.
       for (const NodeId id : step.fenced) {
         if (site_.quorums.is_quorum_alone(id)) {
           site_.at(id).disk.replace();
@@ -269,10 +270,11 @@ Result<void> ObedientOperator::write_source(const Step& step, const host::Server
     from = {.data = "data/copy", .log = "data/copy"};
   }
   const recovery::Environment environment = site_.environment(target.disk);
-  const recovery::TargetOptions to{
+  recovery::TargetOptions to{
       .paths = target.paths(),
       .sets_aside = true,
       .replaces_other_cluster = recovery::replaces_other_cluster(source, recovery::report_at(reports, step.target))};
+  to.waives_lock_hold = recovery::keeps_every_write(reports, step, {.said = said_});
   const std::string journal = source.has_journal ? from.data + "/history" : "";
   const auto read = [this](const Result<std::string>& report) {
     oracle_.restrictions().read(report.value_or(""));

@@ -134,8 +134,11 @@ void Oracle::judge_service(const Machine& machine) {
     const Fate fate = incident_.fates[raw(id) - 1];
     return is_old(id) || (needs_old_copy && (fate == Fate::damaged_in_middle || fate == Fate::damaged_at_end));
   });
-  is_restored_ =
-      !has_intervened_ && restored > 0 && (are_quorum({Fate::restored}) || restored + empty == incident_.voters);
+  const bool has_intact_member = std::ranges::any_of(site_.machines, [this](const Machine& each) {
+    return each.is_running() && incident_.fates[raw(each.id()) - 1] == Fate::intact;
+  });
+  is_restored_ = !has_intervened_ && !has_intact_member && restored > 0 &&
+                 (are_quorum({Fate::restored}) || restored + empty == incident_.voters);
   is_unguarded_ = !has_intervened_ && !incident_.is_guarded && are_quorum({Fate::restored, Fate::unmounted});
   const bool shows_data = std::ranges::any_of(site_.machines, [this](const Machine& each) {
     return each.is_running() && incident_.fates[raw(each.id()) - 1] != Fate::unmounted &&

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "replicated_log/formats/quorum_groups.hpp"
+#include "replicated_log/paxos/restore.hpp"
 #include "simulation/sim/incidents/fork_story.hpp"
 #include "simulation/sim/incidents/incident_maker.hpp"
 #include "simulation/sim/incidents/obedient_operator.hpp"
@@ -122,6 +123,18 @@ void silence_observer(incidents::Site& site) {
   observer.start();
 }
 
+// All gone members of a cluster that has been replaced boot again. They may be a quorum, but must not serve.
+void return_old_cluster(incidents::Site& site) {
+  const Machine* const serving = site.find_serving();
+  for (Machine& machine : site.machines) {
+    if (serving != nullptr && machine.is_gone &&
+        paxos::replaces(serving->member()->cluster(), machine.reports()[raw(machine.id()) - 1].end.cluster)) {
+      machine.is_gone = false;
+      machine.start();
+    }
+  }
+}
+
 // Returns whether a member that was declared gone has returned.
 bool meet_fates(incidents::Site& site, const Incident& incident, incidents::Oracle& oracle,
                 incidents::ObedientOperator& person) {
@@ -143,6 +156,7 @@ bool meet_fates(incidents::Site& site, const Incident& incident, incidents::Orac
       gone != site.machines.end() && site.prng.chance(1, 2) && !site.judges.violation() && oracle.write(1);
   if (returns) {
     site.tell("a member that was declared gone returns");
+    return_old_cluster(site);
     gone->is_gone = false;
     gone->start();
     person.work();

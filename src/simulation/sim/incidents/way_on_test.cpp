@@ -6,6 +6,7 @@
 #include "simulation/sim/incidents/incident_maker.hpp"
 #include "simulation/sim/incidents/obedient_operator.hpp"
 #include "simulation/sim/incidents/recovery_program.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 
 namespace quorate::sim::incidents {
 namespace {
@@ -31,7 +32,8 @@ class WayOn : public ::testing::Test {
       const tree::Tree& tree = machine.member()->replica().tree();
       EXPECT_TRUE(tree.find(oracle.path_of(3)) && tree.find("/lock-1"));
       tree.sessions().for_each([&tree](const tree::Session& each) {
-        EXPECT_TRUE(each.is_revoked() && tree.ephemeral_count(each.id) > 0) << "only lock holders stay (R-439)";
+        EXPECT_TRUE(each.is_revoked() && (tree.ephemeral_count(each.id) > 0 || each.id == replica::lock_hold_session))
+            << "only lock holders stay (R-439)";
       });
       zxid = client.connect(machine) ? client.create("/next", tree::CreateMode::persistent) : std::nullopt;
     }
@@ -154,8 +156,9 @@ TEST_F(WayOn, a_backup_of_another_cluster_replaces_data_only_with_consent) {  //
 
 TEST_F(WayOn, the_report_says_how_long_locks_stay_and_clients_must_wait) {
   const std::string report = restore(true).value();
-  for (const char* const words : {"1 ephemeral znodes stay for their session timeouts (up to 40 s)",
-                                  "assumes that the old cluster has stopped serving", "keep clients away for 60 s"}) {
+  for (const char* const words :
+       {"1 ephemeral znodes stay for their session timeouts (up to 40 s)",
+        "assumes that the old cluster has stopped serving", "ephemeral znodes wait for 60 s"}) {
     EXPECT_TRUE(report.contains(words)) << report;
   }
 }
