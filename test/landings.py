@@ -248,8 +248,10 @@ def begin_by_restore(options):
     for member in source:
         member.kill()
     directories = [member.home / "restored" for member in source]
+    usage = subprocess.run([options.quorate, "restore", "--help"], capture_output=True, text=True, check=True).stdout
+    flags = [flag for flag in ["--no-lock-wait"] if flag in usage]  # Releases before 0.8.0 hold no locks back.
     for directory in directories:
-        subprocess.run([options.quorate, "restore", backup, directory], check=True)
+        subprocess.run([options.quorate, "restore", backup, directory, *flags], check=True)
     return begin(options, 3, directories)
 
 

@@ -77,7 +77,7 @@ class Drill:
         check("--log-dir" in self.run(survivor.data, new, "--yes", code=1), "a log that lies elsewhere was given up")
         (survivor.home / "elsewhere").rename(log)
         before = sorted((path, path.stat().st_size, path.stat().st_mtime_ns) for path in survivor.data.rglob("*"))
-        report = self.run(survivor.data, f"{new}/", "--yes")
+        report = self.run(survivor.data, f"{new}/", "--set-aside", "--yes")  # It overrules server 1.
         cases.same(sorted((path, path.stat().st_size, path.stat().st_mtime_ns) for path in survivor.data.rglob("*")), before,
                    "the old directory")  # fmt: skip
         self.last_kept = int(re.search(r"zxid 0x([0-9a-f]+)", report)[1], 16)
@@ -184,7 +184,7 @@ def locks_pass_on_late(options):
             return subprocess.run([options.quorate, *map(str, words)], capture_output=True, text=True, timeout=60).stdout
 
         said = run("rescue", server.data, server.data, "--set-aside", "--yes")
-        for words in ("3 ephemeral znodes stay", "up to 6 s", "old cluster has stopped", "keep clients away for 60 s"):
+        for words in ("3 ephemeral znodes stay", "up to 6 s", "old cluster has stopped", "ephemeral znodes at once"):
             check(words in said, said)
         began = time.monotonic()
         second = protocol.opened(server.start().port, 30000)

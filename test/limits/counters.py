@@ -72,7 +72,7 @@ def restore(options, cluster):
         server.kill()
         cluster.wipe(server)
         server.settings.pop("wideSequenceCounters", None)
-        run_at(options, None, "restore", backup, server.data)
+        run_at(options, None, "restore", backup, server.data, "--no-lock-wait")
     cluster.start()
 
 

@@ -211,9 +211,10 @@ def the_lost_site_returns(cluster):
     write_lines(cluster, (three, four), (1, 2, 3, 4), observers=(1, 2))
     for member in (three, four):
         restart(member)
-    start_together([one, two])
+    for member in (one, two):
+        member.launch()
     await_finding(three, "two_clusters", "critical", "servers 1 and 2", "quorate doctor")
-    await_finding(one, "two_clusters", "critical", "servers 3 and 4")
+    await_log(one, "its cluster was replaced")
     for member in (one, two):
         member.stop()
         cluster.wipe(member)

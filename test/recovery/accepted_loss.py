@@ -6,7 +6,7 @@ import shutil
 from kazoo.client import KazooClient
 
 from harness import protocol, servers, waiting
-from harness.accepted_loss import EPHEMERAL, HOLDER, NO_NODE, accept, flip_at, launch_waiting, lose_a_lock
+from harness.accepted_loss import HOLDER, NO_NODE, accept, flip_at, launch_waiting, lose_a_lock
 from harness.cases import check, same
 from harness.cluster import Cluster, figures, role, running, synced
 from harness.command_line import try_run
@@ -30,7 +30,8 @@ def locks_and_fences(options):
         check(not (damaged.data / "damaged").exists(), "it has left although no majority could follow")
         behind.launch().wait_until_serving(60)
         second = synced(behind)
-        taken = second.create("/lock", b"second", EPHEMERAL)
+        check(behind.logs("creates of ephemeral znodes wait", 200), "the lost lock passes on at once")
+        taken = second.create("/lock", b"second")
         check(taken.error == 0 and taken.zxid > fence + 2**31, f"{taken} after the fence {fence:#x}")
         resumed = protocol.Connection(behind.port).connect(session=session.id, password=session.password)
         same(resumed.timeout, 0, "the timeout of the first holder's session")

@@ -44,7 +44,7 @@ def stopped_cluster(options, **arguments):
 def restore(options, cluster, member, file):
     cluster.wipe(member)
     (member.data / "myid").write_text(f"{member.number}\r\n", encoding="utf-16")  # As PowerShell writes it.
-    run(options, "restore", file, member.data)
+    run(options, "restore", file, member.data, "--no-lock-wait")
 
 
 def launch(member, *flags):
@@ -138,10 +138,7 @@ def late_and_different(options, backups):
 
 
 def member_of_a_running_cluster(options):
-    cluster = Cluster(options, settings=SETTINGS)
-    for member in cluster:
-        open_admin(member)
-    with running(cluster):
+    with administered_cluster(options) as cluster:
         leader = cluster.leader()
         follower = cluster.followers(leader)[0]
         run(options, "backup", leader.home / "backup", "--admin", admin_of(leader), *SUPER)
@@ -155,7 +152,7 @@ def member_of_a_running_cluster(options):
         # A rescued directory waits for a majority too.
         for member in cluster:
             member.stop()
-        run(options, "rescue", leader.data, leader.home / "rescued", "--yes")
+        run(options, "rescue", leader.data, leader.home / "rescued", "--yes", "--no-lock-wait")
         cluster.move(leader, leader.home / "rescued")
         leader.launch()
         logs(leader, "restore: no answer from server")
@@ -164,6 +161,59 @@ def member_of_a_running_cluster(options):
             cluster.wipe(member)
             member.launch()
         are_one_cluster(list(cluster), {"later"})
+
+
+def administered_cluster(options):
+    cluster = Cluster(options, settings=SETTINGS)
+    for member in cluster:
+        open_admin(member)
+    return running(cluster)
+
+
+def a_newer_member_answers(options):
+    with administered_cluster(options) as cluster:
+        leader = cluster.leader()
+        replaced = cluster.followers(leader)
+        run(options, "backup", leader.home / "backup", "--admin", admin_of(leader), *SUPER)
+        same(synced(leader).create("/later").error, 0, "create")
+        for member in replaced:
+            member.kill()
+        for member in replaced:
+            restore(options, cluster, member, leader.home / "backup")
+            member.launch()
+        for member in replaced:
+            logs(member, f"lacks later writes that are on server {leader.number}")
+        none_serves(replaced)
+        for member in replaced:
+            member.stop()
+            run(options, "restore", leader.home / "backup", member.data, "--set-aside", "--no-lock-wait")
+        for member in replaced:
+            member.launch()
+        are_one_cluster(replaced, set())
+
+
+def the_old_servers_return(options):
+    with administered_cluster(options) as cluster:
+        survivor = cluster.leader()
+        old = cluster.followers(survivor)
+        same(synced(survivor).create("/kept").error, 0, "create")
+        for member in (*old, survivor):
+            member.kill()
+        said = run(options, "rescue", survivor.data, survivor.data, "--set-aside", "--yes")
+        launch(survivor, "--found").wait_until_serving()
+        logs(survivor, "creates of ephemeral znodes wait for 60 s")
+        waiter, other = synced(survivor), synced(survivor)
+        waiter.send(protocol.OPCODES["create"], protocol.create_body("/lock", flags=1))
+        same((other.create("/plain").error, other.exists("/lock").error), (0, -101), "a write and the lock")
+        run(options, *said.partition("end that wait with quorate ")[2].split()[:3], "--admin", admin_of(survivor),
+            *SUPER)
+        same(waiter.receive_reply(protocol.OPCODES["create"]).error, 0, "the create that has waited")
+
+        for member in old:
+            member.launch()
+        for member in old:
+            logs(member, "its cluster was replaced")
+        none_serves(old)
 
 
 def found(options):
@@ -233,6 +283,8 @@ def main():
     report.run("one backup on every member, with and without a partition", on_every_member, options, backups)
     report.run("different backups refuse each other, and a late copy joins", late_and_different, options, backups)
     report.run("a restored member joins its running cluster, and a rescue waits", member_of_a_running_cluster, options)
+    report.run("restored servers wait for a member with later writes", a_newer_member_answers, options)
+    report.run("a rescued cluster holds locks back, and the old one waits", the_old_servers_return, options)
     report.run("--found starts a restored server alone", found, options)
     report.run("an only voter needs a majority, and status shows two clusters", standalone_servers, options)
     report.finish()
