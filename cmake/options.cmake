@@ -41,6 +41,8 @@ target_compile_options(quorate_flags INTERFACE
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC reports impossible paths inside the standard library with these, depending on which files share a unity batch.
   target_compile_options(quorate_flags INTERFACE -Wno-null-dereference -Wno-array-bounds -Wno-stringop-overflow -Wno-maybe-uninitialized)
+  # Its second level takes a braced temporary in a conditional expression for a dangling one.
+  target_compile_options(quorate_flags INTERFACE -Wdangling-pointer=1)
   # GCC collects its garbage less often, and on every machine alike. cmake/jobs.sh allows for the memory that this takes.
   target_compile_options(quorate_flags INTERFACE --param=ggc-min-heapsize=700000 --param=ggc-min-expand=40)
 endif()
