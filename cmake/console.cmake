@@ -1,14 +1,19 @@
 # The target quorate_assets: the web console, the playground (console/) and the course, bundled and embedded as src/support/web/assets.hpp describes.
 
-option(QUORATE_CONSOLE "Embed the web console and the playground, which needs Node.js 18 and npm" ON)
+option(QUORATE_CONSOLE "Embed the web console and the playground, which needs Node.js 26 and npm" ON)
 
 set(folder ${CMAKE_BINARY_DIR}/console)
 if(QUORATE_CONSOLE)
   find_program(NODE NAMES node nodejs)
   find_program(NPM npm)
   if(NOT NODE OR NOT NPM)
-    message(FATAL_ERROR "The web console needs Node.js 18 or newer and npm. Install them (Debian: nodejs npm), or configure with "
-                        "-DQUORATE_CONSOLE=OFF.")
+    message(FATAL_ERROR "The web console needs Node.js 26 or newer and npm. Install them, or configure with -DQUORATE_CONSOLE=OFF.")
+  endif()
+  execute_process(COMMAND ${NODE} --print process.versions.node
+    OUTPUT_VARIABLE node_version OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  if(node_version VERSION_LESS 26)
+    message(FATAL_ERROR "The web console needs Node.js 26 or newer, but ${NODE} is ${node_version}. Put a newer one on PATH and "
+                        "configure with -UNODE -UNPM, or configure with -DQUORATE_CONSOLE=OFF.")
   endif()
   set(source ${CMAKE_SOURCE_DIR}/console)
   set(manifests ${source}/package.json ${source}/package-lock.json ${source}/.npmrc)
