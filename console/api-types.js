@@ -3,7 +3,6 @@
 //   npm run types     QUORATE names the binary, as for the tests
 
 import { writeFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import openapiTS, { astToString } from "openapi-typescript";
 import { startCluster } from "./test/cluster.js";
 
@@ -17,4 +16,4 @@ export async function generateTypes() {
   return `// Generated from /api/v1/openapi.json by \`npm run types\`. Do not edit.\n\n${astToString(types)}`;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) writeFileSync(TYPES_FILE, await generateTypes());
+if (import.meta.main) writeFileSync(TYPES_FILE, await generateTypes());

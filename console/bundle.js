@@ -2,10 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { basename, dirname, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { basename, join, resolve } from "node:path";
 
-export const here = dirname(fileURLToPath(import.meta.url));
+export const here = import.meta.dirname;
 
 /**
  * Returns the scripts and styles of `entryPoints`, the icon and licenses.txt, each as a name and its bytes. `packages` holds

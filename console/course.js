@@ -1,21 +1,15 @@
 // Renders the course and the lab's pages as HTML, so that the playground can link to them without a site or a network.
 
-import { readdirSync, readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join, posix } from "node:path";
 import { bundle, here } from "./bundle.js";
 
-const FOLDERS = ["docs/course", "docs/lab"];
+const SHIPPED = "docs/{course,lab}/**/*.{md,svg}";
 // This is how the lessons write a link to the playground, as for the site (CONTRIBUTING.md).
 const PLAYGROUND = "http://127.0.0.1:8100/";
 
 const asPage = (path) => path.replace(/\.md$/, ".html");
-
-function filesIn(folder) {
-  return readdirSync(join(here, "..", folder), { withFileTypes: true }).flatMap((entry) =>
-    entry.isDirectory() ? filesIn(`${folder}/${entry.name}`) : `${folder}/${entry.name}`,
-  );
-}
 
 /** Gives each heading the anchor that GitHub gives it. */
 function addAnchors(tokens) {
@@ -71,10 +65,9 @@ function render(markdown, path, shipped) {
 
 /** Returns the pages with their figures, script and style, each as a name below assets/ and its bytes. */
 export async function coursePages(packages) {
-  const markdown = createRequire(join(packages, "package.json"))("markdown-it")({ html: true });
-  const shipped = FOLDERS.flatMap(filesIn)
-    .filter((path) => /\.(md|svg)$/.test(path))
-    .sort();
+  const MarkdownIt = createRequire(join(packages, "package.json"))("markdown-it");
+  const markdown = new MarkdownIt({ html: true });
+  const shipped = globSync(SHIPPED, { cwd: join(here, "..") }).sort();
   const frame = await bundle({ course: "src/course/main.tsx" }, packages);
   return [
     ...frame.filter(([name]) => name.startsWith("course.")),

@@ -53,8 +53,7 @@ after(async () => {
 });
 
 test("a new cluster is healthy once it has been examined, and shows disks and memory without a login", async () => {
-  let release;
-  const held = new Promise((resolve) => (release = resolve));
+  const { promise: held, resolve: release } = Promise.withResolvers();
   edit = () => held;
   await page.getByRole("link", { name: "Cluster" }).click();
   await verdict("Running", "");

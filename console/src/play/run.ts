@@ -116,7 +116,7 @@ export async function readTrace(file: File): Promise<{ trace: Trace; summary: Su
       } catch (error) {
         const isSyntax = error instanceof SyntaxError;
         problem = `Line ${count} of ${file.name} cannot be read: ${isSyntax ? "it is not JSON" : (error as Error).message}.`;
-        if (!isSyntax || count === 1) throw new Error(problem);
+        if (!isSyntax || count === 1) throw new Error(problem, { cause: error });
         stopped = "The file ends in the middle of a line."; // Unless another line follows.
       }
     }

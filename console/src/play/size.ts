@@ -9,7 +9,7 @@ export interface Size {
 }
 
 /** The size in pixels of the element that gets the reference. Its size must not depend on its content. */
-export function useSize(): [RefObject<SVGSVGElement>, Size] {
+export function useSize(): [RefObject<SVGSVGElement | null>, Size] {
   const element = useRef<SVGSVGElement>(null);
   const [size, setSize] = useState({ width: 400, height: 360 });
   const measure = (): void => {

@@ -1,6 +1,6 @@
 // The drawing of the cluster: nodes with their timers, links, and messages in flight. All three can be selected.
 
-import type { JSX } from "preact";
+import type { JSX, SVGAttributes } from "preact";
 import { useMemo } from "preact/hooks";
 import { type Box, boxAround, textWidth } from "./boxes";
 import { Client, clientOf } from "./client";
@@ -35,7 +35,7 @@ export function messageTone(message: Message, trace: Trace): string {
 }
 
 // A message moves, so it is selected when the button goes down, and playback pauses.
-function selectable(player: Player, selection: Selection, label: string): JSX.SVGAttributes<SVGGElement> {
+function selectable(player: Player, selection: Selection, label: string): SVGAttributes<SVGGElement> {
   const select = (): void => {
     if ("message" in selection) player.pause();
     player.update({ selection });

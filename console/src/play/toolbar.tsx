@@ -1,6 +1,6 @@
 // The sandbox's menus: choosing and setting up a run, and opening, saving and sharing one.
 
-import type { ComponentChildren, JSX } from "preact";
+import type { ComponentChildren, JSX, TargetedEvent } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { isStatic } from "./backend";
 import type { Player } from "./player";
@@ -73,7 +73,7 @@ function Field({
 }
 
 function Settings({ player, load, protocol }: Props & { protocol: Protocol }): JSX.Element {
-  const apply = (event: JSX.TargetedEvent<HTMLFormElement>): void => {
+  const apply = (event: TargetedEvent<HTMLFormElement>): void => {
     event.preventDefault();
     const { seed, servers, ...set } = Object.fromEntries(
       [...new FormData(event.currentTarget)].map(([key, value]) => [key, String(value).trim()]),
@@ -198,7 +198,7 @@ export function Toolbar({ player, load, open }: Props & { open: (file: File) => 
     player.pause();
     setDialog(name);
   };
-  const choose = (event: JSX.TargetedEvent<HTMLInputElement>): void => {
+  const choose = (event: TargetedEvent<HTMLInputElement>): void => {
     const file = event.currentTarget.files?.[0];
     if (file) open(file);
     event.currentTarget.value = "";

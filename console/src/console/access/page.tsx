@@ -1,6 +1,6 @@
 // The Access page: what `quorate access check` and `quorate access list` show.
 
-import type { JSX } from "preact";
+import type { JSX, TargetedEvent } from "preact";
 import { useState } from "preact/hooks";
 import { usePoll } from "../shell/api";
 import { count } from "../shell/format";
@@ -79,7 +79,7 @@ export function AccessPage(): JSX.Element {
   const { parameters } = useRoute();
   const identity = parameters.get("identity") ?? (login?.user ? `${login.scheme}:${login.user}` : "");
   const path = parameters.get("path") ?? "";
-  const check = (event: JSX.TargetedEvent<HTMLFormElement>): void => {
+  const check = (event: TargetedEvent<HTMLFormElement>): void => {
     event.preventDefault();
     const typed = new FormData(event.currentTarget);
     navigate("access", { identity: typed.get("identity") as string, path: typed.get("path") as string });

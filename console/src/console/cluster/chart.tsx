@@ -94,7 +94,7 @@ function optionsOf(current: () => ChartProps, onPoint: (row: number | null) => v
 
 export function Chart(props: ChartProps): JSX.Element {
   const frame = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(undefined);
   const latest = useRef(props);
   latest.current = props;
   const [pointed, setPointed] = useState<number | null>(null);

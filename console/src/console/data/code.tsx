@@ -80,7 +80,7 @@ interface CodeProps {
 
 export function CodeField({ label, text, syntax, rows, problem, replacement, onChange }: CodeProps): JSX.Element {
   const host = useRef<HTMLDivElement>(null);
-  const view = useRef<EditorView>();
+  const view = useRef<EditorView>(undefined);
   const report = useRef(onChange);
   report.current = onChange;
   useLayoutEffect(() => {

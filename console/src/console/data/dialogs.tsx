@@ -1,7 +1,7 @@
 // The dialogs that edit, create and delete znodes. Each works on the znode as it was when the dialog opened.
 
 import type { JSX } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { ApiError, asApiError, type Body, get, post } from "../shell/api";
 import { count, counted } from "../shell/format";
 import { useLogin } from "../shell/login";
@@ -179,7 +179,8 @@ export function DeleteDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
   const [typed, setTyped] = useState("");
   const [deleted, setDeleted] = useState(0);
   const isOpen = useRef(true);
-  useEffect(() => () => void (isOpen.current = false), []);
+  // The cleanup of useEffect would wait for the next paint, and another batch could be deleted meanwhile.
+  useLayoutEffect(() => () => void (isOpen.current = false), []);
   const remove = async (): Promise<void> => {
     for (let total = deleted; isOpen.current;) {
       const step = await change("znode/delete", {

@@ -1,6 +1,6 @@
 // The tree of znodes. It reads a znode's children when it is opened, a page at a time.
 
-import { createContext, type JSX } from "preact";
+import { createContext, type CSSProperties, type JSX } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import { type Schema, usePoll } from "../shell/api";
 import { count } from "../shell/format";
@@ -25,7 +25,7 @@ interface TreeState extends TreeProps {
 }
 
 const Context = createContext<TreeState>(undefined as never);
-const indent = (level: number): JSX.CSSProperties => ({ paddingLeft: `${4 + 16 * (level - 1)}px` });
+const indent = (level: number): CSSProperties => ({ paddingLeft: `${4 + 16 * (level - 1)}px` });
 
 function Row({ path, child, level }: { path: string; child: Child; level: number }): JSX.Element {
   const tree = useContext(Context);
