@@ -1,5 +1,5 @@
 # The toolchain file with which packaging/build-tarball builds for arm64 on another processor. CMAKE_SYSROOT holds Debian's
-# arm64 packages.
+# arm64 packages. The cross compiler must be GCC 16, so Debian 12's will not do.
 
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)

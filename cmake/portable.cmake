@@ -1,4 +1,4 @@
-# The binary of the release tarball (docs/install.md), built with Debian 12's packages. It takes only glibc 2.34, OpenSSL 3 and
+# The binary of the release tarball (docs/install.md), built with Debian 12's libraries. It takes only glibc 2.34, OpenSSL 3 and
 # Kerberos from the host, which keeps their security updates and FIPS mode. The objects are those of an ordinary build.
 
 # quorate_link_statically(TARGET NAME...): whatever uses the imported TARGET gets these archives.
@@ -20,8 +20,9 @@ quorate_link_statically(PkgConfig::LIBEDIT edit tinfo bsd md)
 
 function(quorate_make_portable binary)
   target_sources(${binary} PRIVATE packaging/portable/formatting.cpp packaging/portable/sasl_plugins.cpp)
-  # The shared fmt and spdlog define nothing that is still needed. The C++ library would take arc4random from glibc 2.36, and
-  # this makes it take libbsd's. A static libgcc would need glibc 2.35, and every system with glibc has the shared one.
+  # The shared fmt and spdlog define nothing that is still needed. The hosts' C++ library is older than the compiler's. One that
+  # was built for glibc 2.36 would take arc4random from there, and this makes it take libbsd's.
+  # A static libgcc would need glibc 2.35, and every system with glibc has the shared one.
   target_link_options(${binary} PRIVATE -static-libstdc++ -Wl,--as-needed -Wl,-u,arc4random)
   set_target_properties(${binary} PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/quorate" BUILD_WITH_INSTALL_RPATH ON)
 

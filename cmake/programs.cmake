@@ -24,6 +24,11 @@ set_property(TARGET quorate PROPERTY EXCLUDE_FROM_ALL OFF)
 if(QUORATE_PORTABLE)
   quorate_make_portable(quorate)
 endif()
+# The shared libgcc of older systems lacks the arithmetic of 16-bit floats, which the C++ library uses. So the arithmetic comes
+# from the archive, and only the unwinder from the system.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  target_link_libraries(quorate PRIVATE $<$<BOOL:${QUORATE_PORTABLE}>:-l:libstdc++.a> -lgcc)
+endif()
 
 # The exhaustive search of the Raft core (docs/internals/raft.md).
 add_executable(explore EXCLUDE_FROM_ALL src/simulation/sim/search/main.cpp)

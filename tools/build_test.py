@@ -101,6 +101,16 @@ class Setup(Scratch):
         self.assertEqual(code, 0)
         self.assertRegex(commands, r"apt-get -qq install .*=300 ccache$")
 
+    def test_an_old_tool_is_named_and_nothing_is_installed(self):
+        for program, old, new, wanted in (("g++", "12", "16", "GCC 16"), ("node", "v18.19.0", "v26.0.0", "Node.js 26"),
+                                          ("cmake", "cmake version 4.3.9", "cmake version 4.10.0", "CMake 4.4")):
+            self.write(f"bin/{program}", f"#!/bin/sh\necho {old}")
+            self.assertEqual(self.setup_as_user(b"\n"), (1, ""))
+            done = self.call(ROOT / "tools/setup.sh", "run", env={"PATH": f"{self.home}/bin:{os.environ['PATH']}"})
+            self.assertRegex(done.stderr, f"is too old: .* needs {wanted} or newer\n.*docs/install.md")
+            self.write(f"bin/{program}", f"#!/bin/sh\necho {new}")
+        self.assertEqual(self.setup_as_user(b"\n")[0], 0)
+
     def test_nothing_is_installed_without_consent(self):
         self.assertEqual([self.setup_as_user(answer) for answer in (b"n\n", b"")], [(1, "")] * 2)
 

@@ -173,7 +173,10 @@ build_release() {  # commit
   local tree=build/release-$1
   [ -d "$tree" ] || git clone --quiet --shared --no-checkout . "$tree" || return 1
   git -C "$tree" checkout --quiet --detach "$1" || { echo "commit $1 is missing; try git fetch --unshallow" >&2; return 1; }
-  (cd "$tree" && ./run --build)
+  # The releases up to 0.7.0 were written for Debian's own compiler and CMake, which their ./run installs.
+  local path=$PATH
+  ! grep -q '^cmake_minimum_required(VERSION 3' "$tree/CMakeLists.txt" || path=/usr/bin:$PATH
+  (cd "$tree" && PATH=$path ./run --build)
 }
 long_upgrade() {
   local commit commits old refused=33b19181 status=0  # That is 0.6.0, the last release that cannot run beside this one.

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that are missing, and nothing else. For a user other than root, it offers to use sudo.
+# GCC, CMake and Node.js must be on PATH already, because Debian's are too old (docs/install.md).
 #   tools/setup.sh run       to build and run
 #   tools/setup.sh quick     also for ./check
 #   tools/setup.sh check     also for ./check --strict, ./check --long and bench/compare
@@ -9,19 +10,19 @@
 #   tools/setup.sh hosts     only what ./check --long hosts adds
 set -euo pipefail
 
-run_packages=(g++ cmake make ninja-build pkg-config ccache
+run_packages=(libc6-dev binutils make ninja-build pkg-config ccache
   libfmt-dev libspdlog-dev libcli11-dev libssl-dev libzstd-dev libxxhash-dev libedit-dev
   zlib1g-dev libsnappy-dev libpcre2-dev
   libsasl2-dev libsasl2-modules libsasl2-modules-gssapi-mit libkrb5-dev
   nlohmann-json3-dev libgtest-dev libgmock-dev libbenchmark-dev)
-quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-linux e2fsprogs rsync)
+quick_packages=(python3 python3-kazoo python3-cryptography git procps util-linux e2fsprogs rsync)
 site_packages=(git mkdocs mkdocs-material python3-markdown-it python3-pygments)
 strict_packages=(clang-22 clang-tidy-22 clang-format-19 libclang-rt-22-dev lld-22 llvm-22
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
   default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java libjackson2-databind-java
   curl wget libservlet-api-java prometheus krb5-kdc krb5-admin-server python3-pure-sasl python3-kerberos
   iproute2 python3-yaml python3-jsonschema openapi-specification valgrind librocksdb-dev
-  rsync python3-pytest junit5 dpkg-dev lintian mount systemd zsh chromium)
+  rsync python3-pytest junit5 dpkg-dev patchelf lintian mount systemd zsh chromium)
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
   strict_packages+=(clickhouse-server)  # test/clickhouse/keeper_move.py is written for Debian 12's, which is 18.16.
 fi
@@ -31,8 +32,7 @@ case "${1:-run}" in
   quick) wanted=("${run_packages[@]}" "${quick_packages[@]}") ;;
   check) wanted=("${run_packages[@]}" "${quick_packages[@]}" "${strict_packages[@]}" "${site_packages[@]}") ;;
   site) wanted=("${run_packages[@]}" "${site_packages[@]}") ;;
-  package) wanted=("${run_packages[@]}" dpkg-dev python3 rpm mmdebstrap qemu-user)
-    [ "$(uname -m)" = aarch64 ] || wanted+=(g++-aarch64-linux-gnu) ;;
+  package) wanted=("${run_packages[@]}" dpkg-dev patchelf python3 rpm mmdebstrap qemu-user) ;;
   hosts) wanted=(debootstrap) ;;
   go) wanted=(golang-go golang-github-samuel-go-zookeeper-dev) ;;
   *) echo "usage: tools/setup.sh run|quick|check|package|site|go|hosts" >&2; exit 2 ;;
@@ -46,15 +46,33 @@ refuse() {
 }
 [ "$(uname -s)" = Linux ] || refuse "Quorate runs only on Linux."
 
+unfit=0
+require() {  # name least-version program option
+  local found
+  found=$("$3" "$4" 2>/dev/null | grep -oE '[0-9]+(\.[0-9]+)*' | sed -n 1p || true)
+  if [ -z "$found" ]; then
+    echo "setup: $3 is not on PATH; a build needs $1 $2 or newer" >&2
+  elif ! printf '%s\n' "$2" "$found" | sort -CV; then
+    echo "setup: $(command -v "$3") is too old: it has version $found, and a build needs $1 $2 or newer" >&2
+  else
+    return 0
+  fi
+  unfit=1
+}
+require GCC 16 g++ -dumpversion
+require CMake 4.4 cmake --version
+require Node.js 26 node --version
+command -v npm >/dev/null || { echo "setup: npm is not on PATH; it comes with Node.js" >&2; unfit=1; }
+[ $unfit = 0 ] || refuse "the section \"Requirements\" of docs/install.md explains how to get these tools."
+
 if ! command -v dpkg-query >/dev/null; then
   echo "setup: this system does not use Debian packages, so nothing is installed; docs/install.md lists the requirements" >&2
   exit 0
 fi
 
-# These releases have neither the compiler nor the libraries, unless somebody has installed newer ones.
+# The libraries of these releases are too old, so whoever builds there has installed newer ones.
 if grep -qsE '^VERSION_CODENAME=(buster|bullseye|bionic|focal|jammy)$' /etc/os-release; then
-  compiler=$("${CXX:-g++}" -dumpversion 2>/dev/null || echo 0)
-  [ "${compiler%%.*}" -ge 12 ] || refuse "this system's packages are too old; docs/install.md lists the versions that a build needs."
+  echo "setup: this system's libraries are too old, so nothing is installed; docs/install.md lists the requirements" >&2
   exit 0
 fi
 
@@ -65,12 +83,6 @@ if [ "${boost:-0}" -lt 108100 ]; then
     bookworm) wanted+=(libboost1.81-dev) ;;
     *) wanted+=(libboost-dev) ;;
   esac
-fi
-
-# A Node.js from elsewhere will do for the console, if it is new enough.
-node=$(node --version 2>/dev/null | tr -d v || true)
-if ! command -v npm >/dev/null || [ -z "$node" ] || [ "${node%%.*}" -lt 18 ]; then
-  wanted+=(nodejs npm)
 fi
 
 missing=()

@@ -28,8 +28,8 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --system --add safe.directory '*'
-      # The chart's test installs Helm with it.
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      - run: tools/toolchain.sh /opt/toolchain
       - run: .ci/run

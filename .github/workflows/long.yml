@@ -44,6 +44,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      - run: tools/toolchain.sh /opt/toolchain
       - run: ./check --long "$PART"
         env:
           PART: ${{ matrix.part }}

@@ -18,9 +18,9 @@ jobs:
     with:
       parts: '["upgrade", "package", "portable"]'
 
-  # The tarballs are made of Debian 12's libraries.
+  # The tarballs are made of Debian 12's libraries, each on its own processor.
   on-debian:
-    runs-on: ubuntu-24.04
+    runs-on: ${{ matrix.part == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     timeout-minutes: 60
     container: debian:12
     strategy:
@@ -33,11 +33,13 @@ jobs:
           persist-credentials: false
       - run: git config --system --add safe.directory '*'
       - uses: mamba-org/setup-micromamba@v3
-        if: matrix.part == 'playground'
         with:
           init-shell: none
+      - run: tools/toolchain.sh /opt/toolchain
       - run: tools/setup.sh package
       - run: packaging/build-release --tag "$TAG" ${{ matrix.part }}
+      - run: build/portable-aarch64/quorate sim --program replica --seeds 1..20 --seconds 5
+        if: matrix.part == 'arm64'
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.part }}

@@ -25,10 +25,10 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --system --add safe.directory '*'
-      # The playground's build installs Emscripten with it.
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      - run: tools/toolchain.sh /opt/toolchain
       - run: tools/setup.sh site
       - run: packaging/build-site
       - uses: actions/upload-pages-artifact@v5

@@ -3,15 +3,19 @@
 
 FROM debian:12-slim AS build
 WORKDIR /src
-# The packages come first, so that a change of the sources does not install them again. npm needs the certificates.
-COPY tools/setup.sh tools/
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && tools/setup.sh run
+# The tools come first, so that a change of the sources does not install them again. micromamba and npm need the certificates.
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY tools/setup.sh tools/toolchain.sh tools/
+ENV PATH=/opt/toolchain/bin:$PATH
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates \
+ && tools/toolchain.sh /opt/toolchain && tools/setup.sh run
 COPY . .
 # The most compilers that run at once. The build runs fewer if its memory or its CPU quota is too small for them.
 ARG JOBS
 RUN cmake -S . -B build -G Ninja -DBUILD_TESTING=OFF \
  && cmake --build build --target quorate --parallel "${JOBS:-$(nproc)}" \
- && strip build/quorate
+ && strip build/quorate \
+ && strip -o build/libstdc++.so.6 "$(g++ -print-file-name=libstdc++.so)"
 
 FROM debian:12-slim
 # The libraries that the binary links, the SASL mechanisms that it loads, and the programs that health checks call.
@@ -28,6 +32,9 @@ RUN groupadd --gid 1000 quorate \
  && install -d -o 1000 -g 0 -m 0770 /conf /data /datalog \
  && mkdir -p /opt/bitnami/zookeeper && ln -s /usr/local/bin /opt/bitnami/zookeeper/bin
 COPY --from=build /src/build/quorate /usr/local/bin/quorate
+# The binary needs the C++ library of its compiler, which is newer than Debian's.
+COPY --from=build /src/build/libstdc++.so.6 /usr/local/lib/gcc/
+RUN echo /usr/local/lib/gcc >/etc/ld.so.conf.d/00-gcc.conf && ldconfig
 COPY packaging/docker/docker-entrypoint.sh /docker-entrypoint.sh
 COPY packaging/docker/bin/ /usr/local/bin/
 COPY packaging/docker/lib/ /usr/local/lib/quorate/

@@ -112,7 +112,7 @@ def sample_opens(folder):
 
 def global_members_end_cleanly(folder):
     addresses = [f"127.0.0.1:{servers.free_port()}" for _ in range(2)]
-    # GCC 12's ThreadSanitizer does not start with every layout of addresses.
+    # ThreadSanitizer does not start with every layout of addresses.
     run("setarch", "-R", folder / "global_member", folder / "global", *addresses)
 
 

@@ -110,10 +110,15 @@ def build_package(binary, home):
     run(TOP / "packaging/build-deb", "--build-dir", binary.parent, "--output", home / "packages")
     package = package_in(home)
     depends = run("dpkg-deb", "--field", package, "Depends")
-    for library in ("libc6 (>=", "libstdc++6 (>=", "libssl3", "libzstd1"):
+    for library in ("libc6 (>=", "libgcc-s1", "libssl3", "libzstd1"):
         check(library in depends, f"{library} is not among the dependencies: {depends}")
     root = home / "unpacked"
     run("dpkg-deb", "--extract", package, root)
+    bundled = root / "usr/lib/quorate/libstdc++.so.6"
+    if bundled.exists():
+        check(f"{root}/usr/bin/../lib/quorate/{bundled.name}" in run("ldd", root / "usr/bin/quorate"), "it is not used")
+    else:
+        check("libstdc++6 (>=" in depends, f"libstdc++ is neither in the package nor a dependency: {depends}")
     check(".symtab" not in run("readelf", "--sections", root / "usr/bin/quorate"), "the binary is not stripped")
     check_installation(root / "usr", root / "etc/quorate/zoo.cfg", "vendor-completions", ".gz")
     return package.name

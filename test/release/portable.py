@@ -23,8 +23,8 @@ BUILD = servers.ROOT / "build"
 NOBODY = 65534
 HOST_LIBRARIES = r"lib(c|m|gcc_s|ssl|crypto|krb5|gssapi_krb5|k5crypto|com_err|resolv|sasl2)\.so\.\d+|ld-linux-.*"
 # Without a bound, the solver pairs the newest fmt with an old spdlog that does not compile with it.
-NEWEST = """gxx_linux-64 cmake ninja pkg-config fmt spdlog>=1.15 libboost-devel cli11 nlohmann_json openssl zstd zlib
-    snappy xxhash pcre2 libedit cyrus-sasl krb5""".split()
+NEWEST = """gxx_impl_linux-64>=16 cmake>=4.4 ninja pkg-config fmt spdlog>=1.15 libboost-devel cli11 nlohmann_json
+    openssl zstd zlib snappy xxhash pcre2 libedit cyrus-sasl krb5""".split()
 
 
 def run(*command, **options):
@@ -69,7 +69,7 @@ class Release:
         bill = bill_of("packages", "1.2.3", self.tarball, self.deb, self.rpm, "--processor", self.processor, *sysroot)
         same(schema_errors(bill), "", "the validator's objections to the bill of materials")
         # libstdc++ has no license file here, because the GCC Runtime Library Exception does not require one.
-        same(sorted(name for name in versions_in(bill, "deb") if not name.startswith("libstdc++")),
+        same(sorted(versions_in(bill, "deb")),
              sorted(os.listdir(self.unpacked / "share/doc/quorate/licenses")), "the packages in the bill")
 
 
@@ -282,13 +282,13 @@ def newest_libraries_build():
         same(web.get(server.admin_port, "/api/v1/znode?path=/new").status, 200, "the status of a read")
     finally:
         server.destroy()
-    names = "gxx_linux-64|cmake|fmt|libboost-headers|openssl"
+    names = "gxx_impl_linux-64|cmake|fmt|libboost-headers|openssl"
     found = (re.match(rf"({names})-([\d.]+)-", path.name) for path in sorted((prefix / "conda-meta").iterdir()))
     return ", ".join(f"{each[1]} {each[2]}" for each in found if each)
 
 
 def run_names_another_way(home):
-    """./run stops before it installs or builds anything. This process has mounts of its own."""
+    """./run stops before it installs or builds anything."""
 
     def refusal(name, output):
         folder = pathlib.Path(tempfile.mkdtemp(dir=home))
@@ -301,12 +301,12 @@ def run_names_another_way(home):
         return done.stderr
 
     check("only on Linux" in refusal("uname", "Darwin"), "macOS is refused for another reason")
-    (home / "os-release").write_text("VERSION_CODENAME=jammy\n")
-    run("mount", "--bind", home / "os-release", "/etc/os-release")
-    try:
-        check("too old" in refusal("g++", "11"), "Ubuntu 22.04 is refused for another reason")
-    finally:
-        run("umount", "/etc/os-release")
+    check("too old" in refusal("g++", "12"), "GCC 12 is refused for another reason")
+
+
+def has_cross_compiler():
+    compiler = shutil.which("aarch64-linux-gnu-g++")
+    return compiler and int(run(compiler, "-dumpversion").split(".")[0]) >= 16
 
 
 def run_cases(report, home):
@@ -318,7 +318,9 @@ def run_cases(report, home):
             report.run(f"x86-64: the .deb on {suite}", deb_is_installed, intel, suite, home)
         report.run("x86-64: the tarball on glibc 2.34", lambda: tarball_runs(intel, old_glibc_root(home), home))
         report.run("x86-64: the .rpm", rpm_is_installed, intel, home)
-    if report.run("arm64: the tarball and its packages are built", arm.build):
+    if not has_cross_compiler():
+        report.skip("arm64: the tarball and its packages", "aarch64-linux-gnu-g++ is missing or older than GCC 16")
+    elif report.run("arm64: the tarball and its packages are built", arm.build):
         if not intel.unpacked.exists():
             intel.build()
         report.run("arm64: it joins two x86-64 servers by snapshot", arm_joins_by_snapshot, intel, arm, home)

@@ -40,6 +40,8 @@ case "$*" in
   build*--iidfile*) until [ "$1" = --iidfile ]; do shift; done; printf sha256:stage >"$2" ;;
   build*) ;;
   save*) echo layers ;;
+  run*conda-meta*) echo '{"name": "libstdcxx", "version": "16.2.0", "build": "h1_7", "subdir": "linux-64",
+    "license": "GPL-3.0-only WITH GCC-exception-3.1"}' ;;
   run*sha256:stage*) cat /var/lib/dpkg/status ;;
   run*) cat "${0%/*}/status" ;;
   *) exit 1 ;;
@@ -89,7 +91,8 @@ def every_library_of_the_build_is_listed(bills):
     link = run("ninja", "-C", tree, "-t", "commands", "-s", "quorate")
     archives = re.findall(r" (/usr/\S+\.a)\b", link)
     check(archives and "-static-libstdc++" in link, f"the command that links the binary: {link}")
-    archives.append(os.path.realpath(run("g++", "-print-file-name=libstdc++.a").strip()))
+    same([each["version"] for each in bills.packages["components"] if each["name"].startswith("libstdc")],
+         [run("g++", "-dumpfullversion").strip()], "the version of libstdc++")
     bundled = re.findall(r'FILES "(/usr/lib/[^"]+\.so[^"]*)"', (tree / "cmake_install.cmake").read_text())
     check(bundled, "no bundled library was found")
     listed = {source_of(each) for each in bills.packages["components"] if each["purl"].startswith("pkg:deb/")}
@@ -120,6 +123,7 @@ def npm_packages_are_those_in_the_binary(bills, options):
 def the_image_has_its_own_packages_and_the_header_libraries(bills):
     same(sorted(versions_in(bills.image, "deb")),
          ["libboost1.81-dev", "libcli11-dev", "libzstd1", "nlohmann-json3-dev"], "the Debian packages")
+    same(versions_in(bills.image, "conda"), {"libstdcxx": "16.2.0"}, "the compiler's library")
     same(next(each["purl"] for each in bills.image["components"] if each["name"] == "libzstd1"),
          "pkg:deb/debian/libzstd1@1:1.5.4%2Bdfsg2-5%2Bb1?arch=amd64&distro=debian-12"
          "&upstream=libzstd%401.5.4%2Bdfsg2-5", "the package URL")

@@ -10,12 +10,14 @@ import re
 import shutil
 
 from harness import servers
+from harness.conda import Unavailable
 
 from .programs import HOME, run
 
 VERSION = re.search(r"project\(quorate VERSION (\S+)", (servers.ROOT / "CMakeLists.txt").read_text())[1]
 IMAGE = f"docker.io/library/quorate:{VERSION}"
 BASE = "docker.io/library/debian:12-slim"
+MICROMAMBA = "docker.io/mambaorg/micromamba:2"
 PAUSE = "docker.io/library/pause:1"
 # The machine may forbid raising these limits to the engine's defaults.
 LIMITS = ["nofile=20000:20000", "nproc=4096:4096"]
@@ -58,20 +60,34 @@ def _make_base():
     archive.unlink()
 
 
+def _make_micromamba():
+    """This machine's program stands in for the image that the Dockerfile takes it from."""
+    program = shutil.which("micromamba")
+    if not program:
+        raise Unavailable("micromamba is not on PATH, so the image's compiler cannot be installed")
+    container = _buildah("from", "scratch")
+    _buildah("add", "-q", container, os.path.realpath(program), "/bin/micromamba")
+    _buildah("commit", "-q", "--rm", container, MICROMAMBA)
+
+
 def archive_of(name):
     return HOME / f"{name.rpartition('/')[2].partition(':')[0]}.tar"
 
 
 def build(binary=None):
     """Builds IMAGE and saves it for containerd. With `binary`, that file takes the place of the build stage."""
-    if PAUSE not in _buildah("images", "--format", "{{.Name}}:{{.Tag}}"):
+    images = _buildah("images", "--format", "{{.Name}}:{{.Tag}}")
+    if PAUSE not in images:
         _make_base()
+    if MICROMAMBA not in images:
+        _make_micromamba()
     flags = [f"--ulimit={limit}" for limit in LIMITS]
     if binary:
         stage = HOME / "stage"
         shutil.rmtree(stage, ignore_errors=True)
         (stage / "src/build").mkdir(parents=True)
         run("strip", "-o", stage / "src/build/quorate", binary)
+        run("strip", "-o", stage / "src/build/libstdc++.so.6", run("g++", "-print-file-name=libstdc++.so").strip())
         flags.append(f"--build-context=build={stage}")
     _buildah("build", "--layers", "--pull-never", *flags, "-f", servers.ROOT / "packaging/docker/Dockerfile",
              "-t", IMAGE, servers.ROOT, seconds=7200)
