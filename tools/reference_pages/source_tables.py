@@ -29,7 +29,7 @@ def rows_of(path: str, columns: int) -> list[list[str]]:
 
 def doctor() -> dict[str, str]:
     findings = rows_of("zookeeper/admin/doctor/finding_kinds.hpp", 3)
-    steps = rows_of("zookeeper/recovery/step_names.hpp", 2)
+    steps = rows_of("zookeeper/recovery/diagnosis/step_names.hpp", 2)
     blocks = []
     for name, reported, critical in findings:
         text, _, page = reported.partition(" See docs/")

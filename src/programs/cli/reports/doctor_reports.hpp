@@ -5,7 +5,7 @@
 
 #include "programs/cli/reports/api.hpp"
 #include "programs/server/config/config.hpp"
-#include "zookeeper/recovery/advice.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
 
 namespace quorate::cli::reports {
 

@@ -6,8 +6,8 @@
 
 #include "replicated_log/storage/whole_file.hpp"
 #include "zookeeper/recovery/accept_loss.hpp"
-#include "zookeeper/recovery/advice.hpp"
-#include "zookeeper/recovery/loss_text.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
+#include "zookeeper/recovery/diagnosis/loss_text.hpp"
 #include "zookeeper/recovery/report_text.hpp"
 #include "zookeeper/recovery/rule_log.hpp"
 #include "zookeeper/tree/access/access_table.hpp"

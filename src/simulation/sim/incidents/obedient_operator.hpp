@@ -8,7 +8,7 @@
 #include <string>
 
 #include "simulation/sim/incidents/oracle.hpp"
-#include "zookeeper/recovery/advice.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
 
 namespace quorate::sim::incidents {
 

@@ -8,8 +8,8 @@
 #include "replicated_log/node/members/listings.hpp"
 #include "replicated_log/raft/describe.hpp"
 #include "simulation/sim/zookeeper/replica_server.hpp"
-#include "zookeeper/recovery/advice.hpp"
-#include "zookeeper/recovery/next_step.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
+#include "zookeeper/recovery/diagnosis/next_step.hpp"
 
 namespace quorate::sim {
 namespace {

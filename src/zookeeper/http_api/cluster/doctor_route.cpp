@@ -8,7 +8,7 @@
 #include "zookeeper/admin/doctor/findings.hpp"
 #include "zookeeper/http_api/cluster/cluster_routes.hpp"
 #include "zookeeper/http_api/reads/tree_walk.hpp"
-#include "zookeeper/recovery/advice.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
 #include "zookeeper/recovery/report_text.hpp"
 #include "zookeeper/replica/sessions/session_logins.hpp"
 #include "zookeeper/tree/access/access_table.hpp"

@@ -1,4 +1,4 @@
-#include "zookeeper/recovery/known_causes.hpp"
+#include "zookeeper/recovery/diagnosis/known_causes.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>

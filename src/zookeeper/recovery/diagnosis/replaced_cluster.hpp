@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "zookeeper/recovery/next_step.hpp"
+#include "zookeeper/recovery/diagnosis/next_step.hpp"
 
 namespace quorate::recovery {
 

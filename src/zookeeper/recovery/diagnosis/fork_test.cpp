@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "support/base/text.hpp"
-#include "zookeeper/recovery/advice.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
 #include "zookeeper/recovery/rule_commands.hpp"
 #include "zookeeper/recovery/rule_log.hpp"
 #include "zookeeper/wire/zookeeper/access_requests.hpp"

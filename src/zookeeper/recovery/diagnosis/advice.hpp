@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "support/base/json_writer.hpp"
-#include "zookeeper/recovery/next_step.hpp"
+#include "zookeeper/recovery/diagnosis/next_step.hpp"
 
 namespace quorate::recovery {
 

@@ -1,4 +1,4 @@
-#include "zookeeper/recovery/next_step.hpp"
+#include "zookeeper/recovery/diagnosis/next_step.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -7,9 +7,9 @@
 
 #include "replicated_log/host/common/copy_rules.hpp"
 #include "replicated_log/raft/common/quorum.hpp"
-#include "zookeeper/recovery/observer_choice.hpp"
-#include "zookeeper/recovery/repeated_abort.hpp"
-#include "zookeeper/recovery/replaced_cluster.hpp"
+#include "zookeeper/recovery/diagnosis/observer_choice.hpp"
+#include "zookeeper/recovery/diagnosis/repeated_abort.hpp"
+#include "zookeeper/recovery/diagnosis/replaced_cluster.hpp"
 
 namespace quorate::recovery {
 

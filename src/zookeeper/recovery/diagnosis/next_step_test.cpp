@@ -6,7 +6,7 @@
 #include "replicated_log/host/common/copy_rules.hpp"
 #include "replicated_log/paxos/restore.hpp"
 #include "support/base/text.hpp"
-#include "zookeeper/recovery/advice.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
 
 namespace quorate::recovery {
 namespace {

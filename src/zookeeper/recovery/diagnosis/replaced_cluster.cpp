@@ -1,4 +1,4 @@
-#include "zookeeper/recovery/replaced_cluster.hpp"
+#include "zookeeper/recovery/diagnosis/replaced_cluster.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>

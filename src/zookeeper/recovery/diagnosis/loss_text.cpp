@@ -1,4 +1,4 @@
-#include "zookeeper/recovery/loss_text.hpp"
+#include "zookeeper/recovery/diagnosis/loss_text.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>

@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "zookeeper/recovery/known_causes.hpp"
+#include "zookeeper/recovery/diagnosis/known_causes.hpp"
 #include "zookeeper/recovery/sources.hpp"
 
 namespace quorate::recovery {

@@ -1,4 +1,4 @@
-#include "zookeeper/recovery/observer_choice.hpp"
+#include "zookeeper/recovery/diagnosis/observer_choice.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "zookeeper/recovery/advice.hpp"
-#include "zookeeper/recovery/given_up.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
+#include "zookeeper/recovery/diagnosis/given_up.hpp"
 
 namespace quorate::recovery {
 

@@ -1,4 +1,4 @@
-#include "zookeeper/recovery/given_up.hpp"
+#include "zookeeper/recovery/diagnosis/given_up.hpp"
 
 #include <algorithm>
 #include <utility>

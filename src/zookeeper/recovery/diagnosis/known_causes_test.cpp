@@ -1,12 +1,12 @@
 // Tests that the doctor knows what the logs know, and is misled by no rehearsal or swap.
 
-#include "zookeeper/recovery/known_causes.hpp"
+#include "zookeeper/recovery/diagnosis/known_causes.hpp"
 
 #include <gtest/gtest.h>
 
 #include "replicated_log/host/common/copy_rules.hpp"
 #include "replicated_log/node/common/server_list.hpp"
-#include "zookeeper/recovery/advice.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
 
 namespace quorate::recovery {
 namespace {

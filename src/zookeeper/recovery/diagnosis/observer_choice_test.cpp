@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "zookeeper/recovery/advice.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
 
 namespace quorate::recovery {
 namespace {

@@ -1,4 +1,4 @@
-#include "zookeeper/recovery/advice.hpp"
+#include "zookeeper/recovery/diagnosis/advice.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,11 +10,11 @@
 #include "support/base/display/shell_word.hpp"
 #include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
-#include "zookeeper/recovery/loss_text.hpp"
-#include "zookeeper/recovery/repeated_abort.hpp"
-#include "zookeeper/recovery/replaced_cluster.hpp"
+#include "zookeeper/recovery/diagnosis/loss_text.hpp"
+#include "zookeeper/recovery/diagnosis/repeated_abort.hpp"
+#include "zookeeper/recovery/diagnosis/replaced_cluster.hpp"
+#include "zookeeper/recovery/diagnosis/step_names.hpp"
 #include "zookeeper/recovery/report_text.hpp"
-#include "zookeeper/recovery/step_names.hpp"
 
 namespace quorate::recovery {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "support/base/ensure.hpp"
-#include "zookeeper/recovery/next_step.hpp"
+#include "zookeeper/recovery/diagnosis/next_step.hpp"
 
 namespace quorate::recovery {
 

@@ -1,4 +1,4 @@
-#include "zookeeper/recovery/repeated_abort.hpp"
+#include "zookeeper/recovery/diagnosis/repeated_abort.hpp"
 
 #include "support/base/ensure.hpp"
 
