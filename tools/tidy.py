@@ -49,7 +49,7 @@ NODE_DRIVERS = {"node", "host", "lab"}
 IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"zookeeper/client/runtime\.hpp"|"support/net/(?!address|transfer)\w+\.hpp"|<unordered_)')
 # The HTTP API is pure, but uses some modules that are not. These are their parts that it may include.
 IMPURE_OF_API = re.compile(r'#include (<quorate/client\.hpp>|"zookeeper/client/(runtime|io/|public/|load/)|"support/net/(?!(transfer|http/message)\.hpp)'
-                           r'|"zookeeper/migrate/(?!live/)|"zookeeper/recovery/(?!(advice|next_step|report_text)\.hpp))')
+                           r'|"zookeeper/migrate/(?!live/)|"zookeeper/recovery/(?!(diagnosis/(advice|next_step)|report_text)\.hpp))')
 SHELLS = ("src/zookeeper/client/runtime.hpp",)
 INCLUDE = re.compile(r'^#include "([^"]+)"')
 PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/[\w/]+\.hpp)>")
@@ -59,6 +59,8 @@ DRAW = re.compile(r"[\w\])]\s*(?:\.|->)\s*(?:below|between|chance|next_u64)\s*\(
 CALL = re.compile(r"([\w>\])]+)\s*\(")
 # A step that runs only if the variable which it overwrites holds no failure, as in `done = done ? step() : done`.
 CHAINED_STEP = re.compile(r"(?<![\w.>])(\w+) =\s+(?:!?\1\s+\?|\1 &&[^;?]*\?[^;]*:\s+\1\s*[;)])")
+# GCC 16.2 compiles `(c ? a : b) = {}` so that `b` gets an object whose constructors have not run.
+BRACES_TO_CONDITIONAL = re.compile(r"\?[^;{}]*:[^;{}]*\)\s*=\s*\{")
 NO_CALLS = {"if", "while", "for", "switch", "return", "co_return", "sizeof", "alignof", "decltype", "noexcept", "catch"}
 
 
@@ -257,6 +259,8 @@ def check_source(path, relative, outline, allowed, pure, report):
     stripped = strip_comments_and_strings(text)
     for step in CHAINED_STEP.finditer(stripped):
         report(relative, stripped.count("\n", 0, step.start()) + 1, "a chain of conditional steps: return early instead")
+    for found in BRACES_TO_CONDITIONAL.finditer(stripped):
+        report(relative, stripped.count("\n", 0, found.start()) + 1, "braces assigned to a conditional, which GCC miscompiles: name the type")
     for number, (line, code) in enumerate(zip(lines, stripped.splitlines()), 1):
         include = INCLUDE.match(line)
         if include and room:

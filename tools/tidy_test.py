@@ -71,6 +71,7 @@ CASES = [
     ("src/programs/server/planted.cpp", "void f() { replica.node().take_output(output); }\n", "only host::Member drives a node"),
     ("src/simulation/sim/planted.cpp", "void f() { node.mutable_core().connected(peer); }\n", "only host::Member drives a node"),
     ("src/support/net/planted.cpp", "std::thread t;\n", "threads start only in"),
+    ("src/support/base/planted.cpp", "void f() {\n  (c ? a : b) = {};\n}\n", "cpp:2: braces assigned to a conditional"),
     ("src/support/base/planted.cpp", "void f() {\n  done = done ? g() : done;\n}\n", "cpp:2: a chain of conditional steps"),
     ("src/support/base/planted.cpp", "void f() {\n  if (a =\n      a && b ? g() : a; !a) {}\n}\n", "cpp:2: a chain of conditional steps"),
     ("src/support/base/planted.cpp", "#define LOUD 1\n", "a macro of our own"),

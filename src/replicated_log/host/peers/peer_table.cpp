@@ -201,7 +201,7 @@ void PeerTable::open(Link& link, std::size_t greeting_bytes, const formats::Peer
   link.pipe.begin_frames(greeting_bytes, link.lane, link.connection);
   link.stage = Stage::open;
   link.opened = link.last_input = link.last_founding_message = clock_.now;
-  (link.is_outbound ? neighbour.outbound_warning : neighbour.inbound_warning) = {};
+  (link.is_outbound ? neighbour.outbound_warning : neighbour.inbound_warning) = Warning{};
   if (!link.is_outbound) {
     neighbour.inbound[link.lane] = &link;
   }
