@@ -211,7 +211,10 @@ formats::RuleLog read_rules_of(const Environment& environment, const formats::Se
   const storage::Paths paths{.data = report.data_path, .log = report.log_path};
   formats::RuleLog rules = read_journal_rules(environment.disk, paths).log;
   storage::DataDirectory directory(wire::content_format, environment.disk, paths);
-  if (report.is_running()) {
+  if (report.is_restored() && report.aside && report.aside->cluster == report.end.cluster) {
+    // Restored data has no journal, but the data that it has replaced shows the same changes.
+    rules = read_journal_rules(environment.disk, storage::set_aside_paths(directory.paths())).log;
+  } else if (report.is_running()) {
     // Its journal follows within a second, unless it keeps none.
     rules.through = rules.through == 0 ? 0 : std::max(rules.through, report.end.zxid);
   } else if (report.abort.count == 0 && !report.is_restored() &&
