@@ -70,7 +70,7 @@ TEST_F(Regressions, a_server_joins_through_a_member_without_bootstrap_records) {
   add(Strike::wipe, 2200, 100, s3);
   options_.servers = 5;
   options_.seconds = 3;
-  seek("joins through a member without bootstrap records", 1004);
+  seek("joins through a member without bootstrap records", 1097);
 }
 
 TEST_F(Regressions, chunks_of_a_failed_transfer_are_still_queued_when_the_next_one_begins) {
@@ -88,7 +88,7 @@ TEST_F(Regressions, a_leader_finds_its_state_wrong_just_before_an_acknowledgemen
   add(Strike::flip, 3000, 0, leader, 1);
   add(Strike::starve, 3000, 17'000, leader, 30'000);
   options_.seconds = 20;
-  seek("acknowledgements that a diverged leader dropped", 281);
+  seek("acknowledgements that a diverged leader dropped", 301);
 }
 
 TEST_F(Regressions, the_header_of_a_running_sole_voters_segment_is_damaged) {  // R-126, F-004
@@ -135,7 +135,7 @@ TEST_F(Regressions, a_restarted_leader_takes_back_a_reconfig_just_as_a_server_mo
   }
   options_.program = ProgramKind::replica;
   options_.seconds = 3;
-  seek("reconfigs of all addresses that were taken back during a move", 169);
+  seek("reconfigs of all addresses that were taken back during a move", 211);
 }
 
 TEST_F(Regressions, a_leader_removes_itself_before_two_clocks_have_agreed) {
