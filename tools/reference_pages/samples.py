@@ -120,7 +120,8 @@ def take(quorate: str) -> Sample:
         folder = pathlib.Path(name)
         with cluster(quorate, tls_settings(folder)) as facts:
             sample.openapi = json.loads(fetch(f"{facts['url']}/api/v1/openapi.json"))
-            high_counter = {"format": "quorate-dump", "version": 1, "znodes": [{"path": "/", "counter": 1 << 30}]}
+            root = {"path": "/", "counter": 2_100_000_000}
+            high_counter = {"format": "quorate-dump", "version": 1, "znodes": [root]}
             loaded = subprocess.run([quorate, "load", "/queue", "--server", facts["connect"]], capture_output=True,
                                     input=json.dumps(high_counter), text=True)
             if loaded.returncode != 0:

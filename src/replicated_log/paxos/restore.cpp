@@ -140,6 +140,10 @@ bool replaces(std::uint64_t cluster, std::uint64_t old) {
   if (cluster == 0 || old == 0) {
     return false;
   }
+  // Two clusters that were started from the same ancestor each count as the other's replacement.
+  if (cluster != old && ((cluster ^ old) & replacement_mask) == 0) {
+    return true;
+  }
   for (std::uint64_t restores = 1; restores <= generations_max; ++restores) {
     for (std::uint64_t losses = 0; losses <= generations_max; ++losses) {
       if (((old + restores * replacement_step + losses * lineage_step - cluster) & replacement_mask) == 0) {

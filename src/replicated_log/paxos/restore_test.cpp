@@ -224,7 +224,7 @@ TEST(ReplacementId, shows_the_ancestors_of_a_cluster_and_nothing_else) {  // R-4
     EXPECT_FALSE(replaces(each.high, each.high));
     EXPECT_FALSE(is_successor(each, original.source)) << "the old members would set their data aside unasked";
   }
-  EXPECT_FALSE(replaces(sibling.high, child.high));
+  EXPECT_TRUE(replaces(sibling.high, child.high) && replaces(child.high, sibling.high));
 }
 
 }  // namespace

@@ -20,7 +20,8 @@ namespace {
 bool descends_from_backup(storage::Disk& disk, const storage::Paths& paths, const paxos::ClusterId& cluster,
                           const paxos::Backup& backup) {
   const auto has_line_of_source = [&backup](std::uint64_t high) {
-    return high == backup.source.high || paxos::is_successor({.high = high}, backup.source);
+    return high == backup.source.high || paxos::is_successor({.high = high}, backup.source) ||
+           (paxos::replaces(high, backup.source.high) && !paxos::replaces(backup.source.high, high));
   };
   if (has_line_of_source(cluster.high) || paxos::is_restored_from(cluster, backup)) {
     return true;
@@ -152,8 +153,16 @@ Result<void> Target::write(replica::Survivor& survivor, const paxos::Backup& bac
     abandon();
     return allowed;
   }
+  // The backup may be older than an earlier restore. The members of that restore's cluster may return too, so the new
+  // id descends from theirs.
+  paxos::Backup ancestor = backup;
+  storage::DataDirectory present(wire::content_format, environment_.disk, directory_.paths());
+  if (sets_aside_ && present.read_or_infer_identity(NodeId{}).value_or(false) &&
+      paxos::replaces(present.identity().cluster_high, backup.source.high)) {
+    ancestor.source.high = present.identity().cluster_high;
+  }
   const node::NewCluster cluster{
-      .id = paxos::replacement_id(backup, environment_.random()),
+      .id = paxos::replacement_id(ancestor, environment_.random()),
       .voter = {.id = node, .incarnation = {.high = environment_.random(), .low = environment_.random()}},
       .time = environment_.now()};
   if (const std::string& path = directory_.paths().data; !environment_.disk.exists(path + "/myid").value_or(false)) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <gtest/gtest.h>
 
+#include "replicated_log/storage/directory/set_aside.hpp"
 #include "simulation/sim/incidents/incident_maker.hpp"
 #include "simulation/sim/incidents/obedient_operator.hpp"
 
@@ -40,6 +41,28 @@ struct StoppedSite {
   Site site{incident, 1, nullptr};
   Oracle oracle{site, incident};
 };
+
+TEST(ObedientOperator, a_restored_quorum_waits_beside_a_second_restore_of_the_same_backup) {
+  StoppedSite old({Fate::intact, Fate::intact, Fate::intact}, 3);
+  const auto rescue_from_first_data = [&old, first = old.at(1).paths()](const storage::Paths& from) {
+    EXPECT_TRUE(recovery::rescue(old.site.environment(old.at(1).disk),
+                                 {.from = from, .to = {.paths = first, .sets_aside = true}, .act = true}));
+  };
+  rescue_from_first_data(old.at(1).paths());
+  for (const std::uint64_t id : {2U, 3U}) {
+    ASSERT_TRUE(recovery::set_aside(old.site.environment(old.at(id).disk), old.at(id).paths(), true));
+  }
+  old.start_all();
+  ASSERT_TRUE(old.site.settle());
+  for (Machine& machine : old.site.machines) {
+    machine.stop();
+  }
+  rescue_from_first_data(storage::set_aside_paths(old.at(1).paths()));
+  old.at(1).start(/*is_told_to_found=*/true);
+  ASSERT_TRUE(old.serves(old.at(1)));
+  old.start_all();
+  EXPECT_FALSE(old.serves(old.at(2)));
+}
 
 TEST(ObedientOperator, an_old_quorum_waits_beside_its_replacement_and_then_joins_it) {
   StoppedSite old({Fate::intact, Fate::intact, Fate::intact}, 3);
