@@ -170,6 +170,8 @@ def default_settings(options):
         set_counter(client, "/a", TEN_DIGITS - 1)
         same(next_number(client, "/a"), TEN_DIGITS - 1, "the last number")
         same(client.create("/a/n_", flags=SEQUENTIAL).error, SYSTEM_ERROR, "a create with eleven digits")
+        said = run_at(options, server, "create", "-s", "/a/n_", "x", code=1)
+        check("sequence counter is at its end" in said, said)
         advises(options, server, "has reached its end", "wideSequenceCounters=true", "create it again")
         wide_session(restart(server, WIDE))
         client = synced(restart(server, {"wideSequenceCounters": "false"}))

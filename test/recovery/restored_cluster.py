@@ -4,12 +4,13 @@ import contextlib
 import json
 import shutil
 import tarfile
+import time
 
 from harness import cases, protocol, servers, waiting
 from harness.backups import SETTINGS, admin_of, open_admin
 from harness.cases import check, same
 from harness.cluster import Cluster, figures, role, running, synced
-from harness.command_line import SUPER, run
+from harness.command_line import SUPER, run, says, try_run
 from harness.exit_codes import FAILED
 
 # A backup with the znode /monday, restored for server 1 and never started: version 2 of the bootstrap record.
@@ -205,6 +206,13 @@ def the_old_servers_return(options):  # R-443, R-445
         waiter, other = synced(survivor), synced(survivor)
         waiter.send(protocol.OPCODES["create"], protocol.create_body("/lock", flags=1))
         same((other.create("/plain").error, other.exists("/lock").error), (0, -101), "a write and the lock")
+        lift = "quorate sessions end 0x686f6c64"
+        began = time.monotonic()
+        says(run(options, "lock", "--timeout", "1s", "/held", "--server", f"127.0.0.1:{survivor.port}", "--", "true",
+                 code=124), "holds new locks back", lift)
+        check(time.monotonic() - began < 10, "the lock command ends near its timeout")
+        says(run(options, "sessions", "--admin", admin_of(survivor), *SUPER), "the hold on locks", lift)
+        says(try_run(options, "doctor", "--admin", admin_of(survivor), *SUPER).stdout, "NOTE accepted_loss", lift)
         run(options, *said.partition("end that wait with quorate ")[2].split()[:3], "--admin", admin_of(survivor),
             *SUPER)
         same(waiter.receive_reply(protocol.OPCODES["create"]).error, 0, "the create that has waited")
@@ -214,6 +222,29 @@ def the_old_servers_return(options):  # R-443, R-445
         for member in old:
             logs(member, "its cluster was replaced")
         none_serves(old)
+
+
+def swapped_volumes(options):
+    with administered_cluster(options) as cluster:
+        one, two, three = cluster
+        same(synced(cluster.leader()).create("/kept").error, 0, "create")
+        for member in cluster:
+            synced(member)
+        for member in cluster:
+            member.kill()
+        one.data.rename(one.home / "aside")
+        two.data.rename(one.data)
+        (one.home / "aside").rename(two.data)
+        for member in cluster:
+            (member.data / "myid").write_text(f"{member.number}\n")
+            member.launch()
+
+        def diagnosis():
+            done = try_run(options, "doctor", "--config", three.config_path, *SUPER)
+            return done if done.stdout.count("written by server") == 2 else None
+
+        said = waiting.until(diagnosis, 60, "the doctor shows both foreign directories").stderr
+        check("are missing" not in said, said)
 
 
 def found(options):
@@ -285,6 +316,7 @@ def main():
     report.run("a restored member joins its running cluster, and a rescue waits", member_of_a_running_cluster, options)
     report.run("restored servers wait for a member with later writes", a_newer_member_answers, options)
     report.run("a rescued cluster holds locks back, and the old one waits", the_old_servers_return, options)
+    report.run("the doctor misses no server whose volume is swapped", swapped_volumes, options)
     report.run("--found starts a restored server alone", found, options)
     report.run("an only voter needs a majority, and status shows two clusters", standalone_servers, options)
     report.finish()

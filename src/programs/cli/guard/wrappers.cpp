@@ -16,6 +16,7 @@
 #include "support/base/excerpt.hpp"
 #include "support/base/text.hpp"
 #include "support/net/address.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 
 namespace quorate::cli::guard {
 namespace {
@@ -23,6 +24,18 @@ namespace {
 // The timeout for releasing a lost grant. It is short because the servers are probably unreachable, and the end of the
 // session removes the znodes anyway.
 constexpr zk::Duration release_after_loss{1000};
+
+// The timeout for each request that follows a wait in vain, so that the command ends near its --timeout.
+constexpr zk::Duration after_giving_up{1000};
+
+// A create that is held back also delays the session's later requests, so a client sees only silence.
+void report_possible_hold(const std::string& name) {
+  report(name,
+         fmt::format("the server is slow or unreachable, or holds new locks back after a recovery. That hold ends "
+                     "by itself. If quorate doctor shows it and all clients of the old cluster have stopped, an "
+                     "operator can run quorate sessions end {}",
+                     hex_id(raw(replica::lock_hold_session))));
+}
 
 int wrapper_failure(const std::string& name, const zk::Error& error) {
   report(name, to_string(error));
@@ -48,14 +61,16 @@ std::unique_ptr<zk::Lock> make_lock(zk::Client& client, const WrapperOptions& op
 }
 
 // Says who holds a lock that --try did not get. That takes another read, whose failure changes only the message.
-std::string describe_holders(zk::Client& client, const WrapperOptions& options) {
+// Sets `is_silent` if the server does not answer it.
+std::string describe_holders(zk::Client& client, const WrapperOptions& options, bool& is_silent) {
   constexpr std::size_t named_max = 3;
-  constexpr zk::Duration timeout{5000};
+  const zk::Duration timeout = options.is_try ? zk::Duration(5000) : after_giving_up;
   zk::Result<std::vector<zk::Contender>> holders =
       options.slots > 0 ? zk::list_semaphore_contenders(client, options.path, options.slots, timeout)
                         : zk::list_contenders(client, options.path, timeout);
   if (!holders) {
-    return "is busy, and its contenders cannot be read: " + to_string(holders.error());
+    is_silent = holders.error().code == zk::Code::deadline_exceeded;
+    return "was not acquired, and its contenders cannot be read: " + to_string(holders.error());
   }
   std::erase_if(*holders, [](const zk::Contender& contender) { return !contender.holds; });
   if (holders->empty()) {
@@ -106,7 +121,11 @@ std::expected<T, int> obtain(Guard& guard, const std::string& name, const Wrappe
     return std::unexpected(*code);
   }
   if (!**result) {
-    return std::unexpected(wrapper_failure(name, (*result)->error()));
+    const int code = wrapper_failure(name, (*result)->error());
+    if (options.is_try && (*result)->error().code == zk::Code::deadline_exceeded) {
+      report_possible_hold(name);
+    }
+    return std::unexpected(code);
   }
   return std::move(***result);
 }
@@ -121,6 +140,17 @@ void give_back(Recipe& recipe, const std::string& name, const Guard& guard) {
   }
 }
 
+// Leaves the line after a wait in vain. If that takes long, it is left to the end of the session.
+template <class Recipe>
+void leave_line(Recipe& recipe, const std::string& name, const WrapperOptions& options) {
+  if (const zk::Result<void> left = recipe.release(after_giving_up); !left) {
+    report(name, "warning: not released before the session ends: " + to_string(left.error()));
+    if (!options.is_try && left.error().code == zk::Code::deadline_exceeded) {
+      report_possible_hold(name);
+    }
+  }
+}
+
 }  // namespace
 
 int run_locked(const std::string& name, const WrapperOptions& options) {
@@ -130,12 +160,17 @@ int run_locked(const std::string& name, const WrapperOptions& options) {
   }
   Guard guard(name);
   const std::unique_ptr<zk::Lock> lock = make_lock(*client, options, guard.callbacks());
+  bool is_silent = false;
   const std::expected<zk::Grant, int> grant = obtain<zk::Grant>(
       guard, name, options, [&] { return lock->try_acquire(); },
       [&](zk::Callback<zk::Grant> done) { return lock->acquire_async(std::move(done)); },
-      [&] { return describe_holders(*client, options); });
+      [&] { return describe_holders(*client, options, is_silent); });
   if (!grant) {
-    give_back(*lock, name, guard);
+    if (is_silent) {
+      report_possible_hold(name);
+    } else {
+      leave_line(*lock, name, options);
+    }
     return grant.error();
   }
   if (!options.no_kill) {
@@ -184,7 +219,7 @@ int run_queue_take(const WrapperOptions& options) {
       [&](zk::Callback<zk::QueueItem> done) { return queue.take_async(std::move(done)); },
       [] { return "has nothing to grant right now"; });
   if (!item) {
-    give_back(queue, name, guard);
+    leave_line(queue, name, options);
     return item.error();
   }
   if (!options.no_kill) {

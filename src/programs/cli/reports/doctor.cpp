@@ -117,6 +117,21 @@ ApiAnswer complete_answer(Examination& found, const recovery::Advice& advice, co
   return {.json = std::move(found.answer)};
 }
 
+// Returns those members without an answer that the table does not show either. A member that waits sends only its row.
+Json members_without_row(const Json& answer, const formats::ServerReports& reports) {
+  Json missing = Json::array();
+  const std::string listed = text_at(answer, "unreachable");
+  for (const std::string_view field : split_nonempty(listed, ',')) {
+    const std::string server(trimmed(field));
+    if (std::ranges::none_of(reports, [&server](const formats::ServerReport& each) {
+          return std::to_string(raw(each.server)) == server && each.state != formats::ServerReport::State::not_seen;
+        })) {
+      missing.push_back(server);
+    }
+  }
+  return missing;
+}
+
 Result<Examination> examine_with(const ReportOptions& options, const server::ConfigReading* local) {
   if (local == nullptr || local->is_usable()) {
     Result<Examination> found = examine(options, local == nullptr ? nullptr : &local->config);
@@ -164,6 +179,7 @@ int run_doctor(const ReportOptions& options, const server::ConfigReading* local)
     }
     answer->json["findings"] = std::move(kept);
     answer->text = answer->json.dump(2, ' ', /*ensure_ascii=*/true);
+    answer->json["unreachable"] = members_without_row(answer->json, reports);  // --json keeps the full list.
   }
   if (const int code = print_answer("doctor", options, answer, print); code != 0) {
     return code;

@@ -13,6 +13,7 @@
 #include "support/base/json_writer.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/admin/cluster/reports.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 
 namespace quorate::cli::reports {
 namespace {
@@ -42,6 +43,16 @@ void print_live_sessions(const Json& answer) {
                     age_cell(answer, session, "last_heard_ms"), identity_cell(session)});
   }
   print_table(std::move(rows));
+  const std::string hold = hex_id(raw(replica::lock_hold_session));
+  for (const Json& session : member_of(answer, "sessions")) {
+    if (text_at(session, "id") == hold) {
+      report("sessions",
+             fmt::format("{0} is no client, but the hold on locks after a recovery: creates of ephemeral znodes wait "
+                         "until it expires by itself, after its timeout. If all clients of the old cluster have "
+                         "stopped, an operator can lift it with quorate sessions end {0}",
+                         hold));
+    }
+  }
   if (!text_at(answer, "next").empty()) {
     report("sessions", fmt::format("the cluster has {} sessions; --limit lists more", text_at(answer, "total")));
   }

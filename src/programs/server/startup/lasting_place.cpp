@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cstdio>
 #include <filesystem>
 #include <fmt/format.h>
@@ -131,6 +132,35 @@ std::string_view below_existing_parent(std::string_view directory) {
   return directory.substr(start);
 }
 
+// This is stricter than holds_any_data(), because any directory may be asked about, such as /var with its log.
+bool surely_holds_data(const std::filesystem::path& directory) {
+  std::error_code error;
+  bool has_segment = false;
+  for (std::filesystem::directory_iterator file(directory / "log", error);
+       !has_segment && file != std::filesystem::directory_iterator(); file.increment(error)) {
+    has_segment = file->path().filename().string().starts_with("00000");
+  }
+  return has_segment || std::filesystem::is_regular_file(directory / "identity", error) ||
+         std::filesystem::is_directory(directory / host::restore_folder, error) ||
+         std::filesystem::directory_iterator(directory / "version-2", error) != std::filesystem::directory_iterator();
+}
+
+// Says what is wrong with the name of a directory without data, or returns an empty text. Whatever was appended to the
+// name of a directory with data is a slip if it begins with a character that is unusual in a path.
+std::string find_slip_in_place(std::string_view directory) {
+  const std::string_view end = below_existing_parent(directory);
+  for (std::size_t at = std::max<std::size_t>(directory.size() - end.size(), 1); at < directory.size(); ++at) {
+    const bool is_usual = std::isalnum(static_cast<unsigned char>(directory[at])) != 0 ||
+                          std::string_view("._-/").contains(directory[at]);
+    if (!is_usual && surely_holds_data(directory.substr(0, at))) {
+      const std::string_view known = find_slip(end);
+      return fmt::format("{} (a server's data is in {})", known.empty() ? "more text after a directory's name" : known,
+                         shell_word(directory.substr(0, at)));
+    }
+  }
+  return std::string(find_slip(end));
+}
+
 }  // namespace
 
 std::optional<Error> refuse_unsafe_place(std::string_view setting, const std::string& directory,
@@ -146,7 +176,7 @@ std::optional<Error> refuse_unsafe_place(std::string_view setting, const std::st
   if (holds_any_data(path)) {
     return std::nullopt;
   }
-  const std::string_view slip = find_slip(below_existing_parent(directory));
+  const std::string slip = find_slip_in_place(directory);
   if (!slip.empty() && !has_entry_named(path, "initialize")) {
     return Error{ErrorCode::refused,
                  fmt::format("{} has {}, and so names the directory {}, which has no data. Correct the setting. If you "

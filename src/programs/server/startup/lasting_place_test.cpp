@@ -85,6 +85,21 @@ TEST_F(LastingPlace, a_slip_in_the_name_starts_no_empty_directory) {
   }
 }
 
+TEST_F(LastingPlace, text_after_the_name_of_a_directory_with_data_starts_no_empty_one) {
+  add(home + "/data/identity", "");
+  add(home + "/logs/log/00000000000000000001.log", "");
+  for (const std::string name : {"/data#old", "/data (ssd)", "/data -- ssd", "/data,", "/data/,", "/logs#old"}) {
+    EXPECT_THAT(refusal(name), ::testing::HasSubstr("a server's data is in " + home)) << name;
+    add(home + name + "/initialize", "");
+    EXPECT_EQ(refusal(name), "") << name;
+  }
+  add(home + "/a/myid", "1");
+  add(home + "/var/log/syslog", "");
+  for (const char* name : {"/a#b", "/data2", "/data-new", "/data.new", "/data2#b", "/data/txn", "/var/@data"}) {
+    EXPECT_EQ(refusal(name), "") << name;
+  }
+}
+
 TEST_F(LastingPlace, a_slip_in_another_setting_is_named_with_its_line) {
   const ConfigReading reading =
       read_config({.file_name = "zoo.cfg",

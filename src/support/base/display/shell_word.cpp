@@ -31,7 +31,17 @@ std::string shell_word(std::string_view word) {
     }
     return R"sh('"$(printf ')sh" + octal + R"sh(')"')sh";
   };
-  return replace_invisible(in_single_quotes(word), by_printf);
+  std::string shown;
+  for (const char c : replace_invisible(in_single_quotes(word), by_printf)) {
+    if (c == '\n') {
+      shown += R"sh('"${IFS#??}"')sh";  // $(...) would drop a newline. It is the third character of the default IFS.
+    } else if (static_cast<unsigned char>(c) < ' ' || c == '\x7F') {
+      shown += by_printf(std::string_view(&c, 1));
+    } else {
+      shown += c;
+    }
+  }
+  return shown;
 }
 
 }  // namespace quorate

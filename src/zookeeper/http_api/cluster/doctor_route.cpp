@@ -2,14 +2,17 @@
 // checkups.
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <memory>
 #include <utility>
 
+#include "support/base/text.hpp"
 #include "zookeeper/admin/doctor/findings.hpp"
 #include "zookeeper/http_api/cluster/cluster_routes.hpp"
 #include "zookeeper/http_api/reads/tree_walk.hpp"
 #include "zookeeper/recovery/diagnosis/advice.hpp"
 #include "zookeeper/recovery/report_text.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 #include "zookeeper/replica/sessions/session_logins.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 
@@ -146,6 +149,22 @@ void await_reports(Host& host, const ClusterHost& server, const ApiCall& call, c
   reply_with_reports(call, admin::doctor_json(survey, findings), reports);
 }
 
+// The hold on locks is only a note, because it is expected after a recovery and ends by itself.
+admin::Diagnoses with_lock_hold(admin::Diagnoses findings, bool holds_locks) {
+  if (holds_locks) {
+    findings.push_back(
+        {.severity = admin::Diagnosis::Severity::note,
+         .id = "accepted_loss",
+         .problem = "Creates of ephemeral znodes wait, and so do new locks, because a write that the recovery has lost "
+                    "may have granted a lock. This hold ends by itself after the longest session timeout, and at "
+                    "least 60 s, counted from the leader's election.",
+         .next_step = fmt::format("Wait. If all clients of the old cluster have stopped, an operator can lift the "
+                                  "hold:\n    quorate sessions end {}",
+                                  hex_id(raw(replica::lock_hold_session)))});
+  }
+  return findings;
+}
+
 }  // namespace
 
 void add_doctor_route(Handlers& routes, ReadGate& gate, ClusterHost& server) {
@@ -160,23 +179,26 @@ void add_doctor_route(Handlers& routes, ReadGate& gate, ClusterHost& server) {
       admin::LargeZnodes large{.is_complete = false};
       admin::HighCounters counters;
       admin::OpenTree open;
+      bool holds_locks = false;
       if (loop.replica().is_complete()) {
         const tree::Tree& tree = loop.replica().tree();
         if (walk->advance(tree, timer)) {
           return true;
         }
         large = walk->finish(tree);
+        holds_locks = replica::find_lock_hold(tree) != nullptr;
         open = find_open_tree(loop.replica(), call.caller());
         counters = {.highest = tree.high_counters(call.caller().credentials()), .count = tree.high_counter_count()};
       }
-      const auto survey = [&host, &server, call, counters, large, open](ClusterLoop& view) {
+      const auto survey = [&host, &server, call, counters, large, open, holds_locks](ClusterLoop& view) {
         view.cluster.ask_for_reports();
-        view.cluster.survey(
-            admin::doctor_inquiry(), [&host, &server, call, counters, large, open](const admin::Survey& found) {
-              host.post([&host, &server, call, counters, large, open, answers = found] {
-                await_reports(host, server, call, answers, admin::diagnose(answers, large, counters, open));
-              });
-            });
+        view.cluster.survey(admin::doctor_inquiry(), [&host, &server, call, counters, large, open,
+                                                      holds_locks](const admin::Survey& found) {
+          host.post([&host, &server, call, counters, large, open, holds_locks, answers = found] {
+            await_reports(host, server, call, answers,
+                          with_lock_hold(admin::diagnose(answers, large, counters, open), holds_locks));
+          });
+        });
       };
       if (!server.post_to_cluster(survey)) {
         call.fail(no_loop);
