@@ -28,7 +28,7 @@ inline constexpr auto finding_kinds = std::to_array<FindingKind>({
      "Always."},
     {"accepted_loss",
      "A member has gone on after a loss in the last day, so acknowledged writes may be gone. See "
-     "docs/recovery.md#recover-from-quorum-loss.",
+     "docs/recovery.md#recover-from-quorum-loss. It is only a note while a new cluster holds locks back.",
      ""},
     {"clients_ahead",
      "In the last day, a member has refused a client that has seen a later zxid than the whole cluster, so "
