@@ -37,8 +37,9 @@ std::uint64_t WriteForwarder::raise_level(std::uint32_t level) {
   return enqueue(Caller{.thread = Caller::any_term}, formats::raise_level_kind, body);
 }
 
-// Replaces each refused raise of the feature level by a no-op with the same number. The write that needed the level
-// then fails on every server alike.
+// Replaces each refused raise of the feature level by a command with the same number. That is a raise to the base level
+// if this is allowed, so that a new cluster never serves below it, and otherwise a no-op. A write that needed more then
+// fails on every server alike.
 void WriteForwarder::abandon_refused_raises(std::vector<Blob>& commands) {
   formats::EntryFacts facts;
   for (Blob& bytes : commands) {
@@ -46,10 +47,16 @@ void WriteForwarder::abandon_refused_raises(std::vector<Blob>& commands) {
         !may_raise_ || may_raise_(facts.feature_level)) {
       continue;
     }
-    std::string empty;
-    formats::encode_command(
-        empty, {.kind = formats::abandoned_kind, .stream = facts.command.stream, .number = facts.command.number}, {});
-    bytes = Blob::adopt(std::move(empty));
+    formats::CommandHeader header{
+        .kind = formats::abandoned_kind, .stream = facts.command.stream, .number = facts.command.number};
+    std::string body;
+    if (state_.feature_level() < formats::base_feature_level && may_raise_(formats::base_feature_level)) {
+      header.kind = formats::raise_level_kind;
+      formats::encode_feature_level(body, formats::base_feature_level);
+    }
+    std::string command;
+    formats::encode_command(command, header, body);
+    bytes = Blob::adopt(std::move(command));
   }
   if (own_.unresolved() == 0 && intake_.waiting() == 0) {
     queued_level_ = 0;

@@ -178,6 +178,17 @@ TEST_F(OldCluster, has_its_leader_abandon_a_raise_by_a_follower_that_has_missed_
   EXPECT_LE(attempts, 8U);
 }
 
+TEST_F(OldCluster, has_its_leader_lower_a_raise_that_goes_too_far_to_the_base) {
+  const unsigned leader = upgrade_without_third(heard(3, pin, pin));
+  node::FeatureLevels& rule = levels(leader);
+  rule.set_connected({{NodeId{3 - leader}, base + 1}, {NodeId{3}, base + 1}});
+  ASSERT_TRUE(rule.admit(base + 1));
+  rule.set_connected({{NodeId{3 - leader}, base + 1}, {NodeId{3}, base + 1}}, /*is_whole=*/false);
+  const Index before = cluster.replica(leader).applied();
+  cluster.run_until([&] { return cluster.replica(leader).applied() > before; });
+  EXPECT_EQ(level_at(leader), base);
+}
+
 TEST_F(OldCluster, trusts_no_memory_for_a_level_above_the_base) {
   const unsigned leader = upgrade_without_third(heard(3, base + 1, 0));
   cluster.run_ms(200);
