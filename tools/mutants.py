@@ -49,6 +49,7 @@ TESTS = {
     "journal": ("journal_test", {"tables": "StorageJournal*"}),
     "diagnosis": ("recovery_test", {"reports": "*"}),
     "incidents": ("sim_test", {"tables": "WayOn.*", "worlds": "ObedientOperator.*"}),
+    "server": ("server_test", {"tables": "LastingPlace.*"}),
     "paxos": ("paxos_test", {"tables": "*"}),
     "history": ("history_test", {"tables": "*"}),
     "subtree": ("subtree_test", {"tables": "*"}),
@@ -71,7 +72,7 @@ PROGRAMS = [
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
 LIBRARY_RULES = re.compile(r"R-(322|508|614|615)")
-RECOVERY_RULES = re.compile(r"R-43[0-9]|A-308")
+RECOVERY_RULES = re.compile(r"R-43[0-9]|R-44[345]|R-461|R-47[0-9]|A-308")
 # Mutants of repair show only when stored data is damaged, which few runs of the default profile do.
 DAMAGE_OPTIONS = ["--profile", "rot"]
 # These mutants need a situation that only some runs of one profile have.
@@ -86,7 +87,8 @@ ENDLESS_MAX = 3  # Simulated runs; so many say that there will be more.
 SIM_OPTIONS = ["--no-shrink", "--run-limit", str(RUN_SECONDS)]
 WALL_SECONDS = 1800  # Of anything: no verdict.
 MEMORY_BYTES = 4 << 30
-QUICK_COMPILATION = ["-Og", "-g0"]  # Most mutants die within seconds, so compiling them is most of the work.
+# Most mutants die within seconds, so compiling them is most of the work. At -Og, GCC cannot inline what xxHash demands.
+QUICK_COMPILATION = ["-Og", "-g0", "-DXXH_NO_INLINE_HINTS"]
 
 
 class Misfit(Exception):
@@ -546,6 +548,8 @@ def main():
         mutants = read_mutants(options.names)[options.shard]
         for mutant in mutants:
             broken_files(mutant)
+            if not options.write and not mutant.rooms() <= TESTS.keys():
+                raise Misfit(f"{mutant.name}: TESTS names no tests for {sorted(mutant.rooms() - TESTS.keys())}")
             if options.write:
                 write_broken(mutant, options.write)
         if options.write:

@@ -15,7 +15,7 @@ from harness.cluster import Cluster, have_the_same, have_the_same_digests, role,
 from harness.cluster_load import ClusterLoad
 from harness.command_line import SUPER, at, run, run_at, says, try_run
 from harness.scaling import voters
-from harness.upgrades import HIGHEST_LEVEL, await_level, lead, levels
+from harness.upgrades import BASE_LEVEL, HIGHEST_LEVEL, await_level, lead, levels
 
 SETTINGS = {"snapCount": "500", "maxSessionTimeout": "900000"}
 SESSION_TIMEOUT = 900_000
@@ -98,8 +98,8 @@ def rolling_upgrade(options, level, pin, new_leads):
             load.end()
             load.judge(options.quorate)
             loads.append(load)
-        await_level(cluster, HIGHEST_LEVEL)
-        check(not pin or first.logs(f"feature level is now {HIGHEST_LEVEL}", 999), "the rise is not logged")
+        await_level(cluster, BASE_LEVEL if pin else HIGHEST_LEVEL)  # The files still have the pin.
+        check(not pin or first.logs(f"feature level is now {BASE_LEVEL}", 999), "the rise is not logged")
         same(guarded_set_acl(first, "/owned"), 0, "the request that needs level 13")
         for member in cluster:
             client = synced(member, timeout=SESSION_TIMEOUT, session=owner.session.id, password=owner.session.password)
