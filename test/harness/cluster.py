@@ -52,6 +52,9 @@ class Cluster:
             member.launch()
         for member in self:
             member.wait_until_serving(seconds)
+        for member in self:
+            if "maxFeatureLevel" not in member.settings:
+                waiting.for_the_last_raise(lambda: member.four_letter_word("mntr", quiet=True))
         return self
 
     def destroy(self):

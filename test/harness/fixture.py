@@ -7,7 +7,7 @@ import pathlib
 import subprocess
 import tempfile
 
-from . import protocol, web
+from . import protocol, waiting, web
 from .cases import same
 
 SMALL = ("--set", "preAllocSize=1024")
@@ -22,6 +22,7 @@ class Fixture(contextlib.ExitStack):
         self.callback(self.process.terminate)
         self.binary, self.ready = options.quorate, json.loads(self.process.stdout.readline())
         self.directory = pathlib.Path(self.ready["data_dir"])
+        waiting.for_the_last_raise(lambda: web.get(self.port(1), "/metrics").body)
 
     def run(self, *words, code=0):
         variables = {"QUORATE_UP_DIR": str(self.directory), "QUORATE_SERVER": self.ready["connect"],

@@ -1,5 +1,6 @@
 """Waiting for conditions with deadlines: the tests never sleep for a length of time and hope."""
 
+import re
 import threading
 import time
 
@@ -48,6 +49,16 @@ def until(condition, seconds, what, every=0.02):
         if not limit.left():
             raise Deadline(f"{what}: not within {seconds} s")
         _never.wait(every)
+
+
+def for_the_last_raise(figures):
+    """A new cluster serves at level 13, and logs one more entry a moment later. A test must not take that for a write.
+
+    `figures` returns a server's mntr or metrics as bytes. A level that is held back only costs the time.
+    """
+    end = time.monotonic() + 2
+    while re.search(rb"_feature_level\s13\n", figures()) and time.monotonic() < end:
+        time.sleep(0.02)
 
 
 def let_pass(seconds):
