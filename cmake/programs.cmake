@@ -1,5 +1,8 @@
 # The quorate binary, and the two parts of it that ./run starts with.
 
+# Ninja deletes the output of an interrupted step that has a dependency file, which would remove the stand-in of ./run.
+set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
+
 # quorate_program(TARGET PATH component...): links the program PATH of the build tree.
 function(quorate_program target path)
   quorate_objects(objects ${ARGN})

@@ -57,8 +57,7 @@ def for_the_last_raise(figures):
     `figures` returns a server's mntr or metrics as bytes. A level that is held back only costs the time.
     """
     end = time.monotonic() + 2
-    while re.search(rb"_feature_level\s13\n", figures()) and time.monotonic() < end:
-        time.sleep(0.02)
+    until(lambda: not re.search(rb"_feature_level\s13\n", figures()) or time.monotonic() > end, 30, "the level settles")
 
 
 def let_pass(seconds):

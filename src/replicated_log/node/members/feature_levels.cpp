@@ -82,7 +82,7 @@ std::uint32_t FeatureLevels::allowed_by(const raft::Member& member) const {
     return formats::within_pin(supported_, pin_);
   }
   if (raft::is_awaited(member)) {
-    return supported_;  // It has never run, and is checked when it connects.
+    return formats::base_feature_level;  // It has never connected, and may run any release that can join.
   }
   const auto link = connected_.find(member.id);
   return link != connected_.end() ? link->second
