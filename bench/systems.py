@@ -18,12 +18,16 @@ START_SECONDS_MAX = 300
 STOP_SECONDS_MAX = 60
 BENCH_SECONDS_MAX = 3600
 WARM_UP_ROUNDS_MAX = 30
+GIVEN_PORTS = set()  # A port that was given out may not be bound yet.
 
 
 def free_port():
     """Below the ports that the system gives to outgoing connections, so that a killed server finds its own again."""
     while True:
         port = random.randrange(20000, 32000)
+        if port in GIVEN_PORTS:
+            continue
+        GIVEN_PORTS.add(port)
         with socket.socket() as listener:
             try:
                 listener.bind(("127.0.0.1", port))
