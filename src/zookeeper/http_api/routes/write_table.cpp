@@ -1,0 +1,117 @@
+#include <cstdint>
+#include <string_view>
+
+#include "zookeeper/http_api/routes/tables.hpp"
+
+namespace quorate::http_api::tables {
+
+ApiRoutes znode_write_rows() {
+  const Param data = Param::text("data", "The value as text.");
+  const Param data_hex = Param::text("data_hex", "The value in hexadecimal, in place of data.");
+  const Param version = version_parameter("The version that the znode must have; -1 matches any.");
+  const Param mode = Param::choice("mode", "persistent sequential container ephemeral ephemeral_sequential",
+                                   "The kind of znode. An ephemeral one needs a session.");
+  const Param acl = new_acl_parameter();
+  static const ApiParameters operation{
+      Param::choice("op", "check create set delete absent",
+                    "A check fails unless the znode exists, and absent fails if it does.")
+          .required(),
+      path_parameter(),
+      data,
+      data_hex,
+      Param::integer("version", INT32_MIN, INT32_MAX, version.about).not_with("op=create"),
+      czxid_parameter().not_with("op=create"),
+      mode.only_with("op=create"),
+      acl.only_with("op=create")};
+  return {
+      for_data(post_route("znode/create", "Create a znode", "Created",
+                          {path_parameter(), data, data_hex, mode, acl, session_token_parameter()})),
+      for_data(post_route("znode/set", "Replace the value of a znode", "Changed",
+                          {path_parameter(), data, data_hex, version, czxid_parameter()},
+                          "Give either data or data_hex.")),
+      for_data(post_route(
+          "znode/delete", "Delete a znode or a subtree", "Deleted",
+          {path_parameter(), version, czxid_parameter(),
+           Param::integer("descendants", 0, UINT32_MAX, "The most descendants that may be deleted with it.")
+               .by_default("0")},
+          "One request deletes for about a second. While done is false, repeat it with descendants reduced by "
+          "deleted.")),
+      for_data(
+          post_route("txn", "Check and change several znodes atomically", "Committed",
+                     {Param::list("operations", operation, "They run in order. If one fails, none has any effect."),
+                      session_token_parameter()},
+                     "Each czxid is compared before the first operation runs.")),
+  };
+}
+
+ApiRoutes lock_rows() {
+  const Param session = session_token_parameter().required();
+  return {
+      for_data(post_route(
+          "session/open", "Open a session, which can own ephemeral znodes and locks", "SessionOpened",
+          {Param::integer("timeout_ms", 1, INT32_MAX,
+                          "It expires after this long without a request. The server may grant another timeout.")
+               .by_default("10000")})),
+      for_data(post_route("session/keepalive", "Renew the lease of a session and of its locks", "Lease", {session},
+                          "Any server takes it. The error is NoSession once the session has ended.")),
+      for_data(post_route("session/close", "Close a session, which deletes its ephemeral znodes and releases its locks",
+                          "SessionEnded", {session})),
+      for_data(post_route(
+          "lock/acquire", "Acquire a lock, or campaign in an election", "Acquired",
+          {path_parameter("The path of the lock or election. Missing znodes are created."), session,
+           Param::text("identifier", "The name that others see, such as the address of a candidate."),
+           Param::integer("wait_ms", 0, 30'000, "How long to wait. With 0, the session does not join the queue.")
+               .by_default("30000"),
+           new_acl_parameter()},
+          "After the error Locked, the session keeps its place in the queue. A session has one place in each queue, so "
+          "the request can be repeated after any error, at any server. GET locks names the holder or leader.")),
+      for_data(post_route("lock/release", "Release a lock, resign as the leader, or leave the queue", "Released",
+                          {session, Param::text("key", "The key in the answer of lock/acquire.").required()},
+                          "It can be repeated, and never affects a later acquisition.")),
+  };
+}
+
+std::string_view write_answers() {
+  return R"(
+FailedOperation
+  op                  string
+  path                string
+  error               string         RolledBack for all but the operation that has failed.
+Error
+  error               string         For programs, such as NoNode.
+  message             string         For people.
+  failed_operation?   integer        The index of the operation that has made a transaction fail.
+  results?            FailedOperation[]
+  key?                string         With Locked, the place that the session keeps in the queue.
+Applied
+  zxid                hex
+  atomic              boolean        False if a czxid was compared before the write, and not as a part of it.
+  warnings            string[]
+Created +Applied
+  path                string         With its sequence number, if it has one.
+Changed +Applied
+  stat                Stat
+OperationResult
+  op                  string
+  path                string         With its sequence number, if it has one.
+  stat?               Stat           The stat after a set.
+Committed +Applied
+  results             OperationResult[]
+Lease
+  id                  hex            The id of the session, which is no secret.
+  timeout_ms          integer
+  lease_ms            integer        How long you may rely on the session, counted from when you sent this request.
+SessionOpened +Lease
+  session             string         The secret token. Only the same login can use it.
+Acquired +Lease
+  key                 string         The znode that exists for as long as the lock is held.
+  fence               hex            The fencing token, which is higher for each later holder.
+Released
+  released            boolean        False if the session did not have this key, for example after a repeat.
+Deleted +Applied
+  deleted             integer
+  done                boolean
+)";
+}
+
+}  // namespace quorate::http_api::tables
