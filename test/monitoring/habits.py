@@ -22,9 +22,16 @@ def logs_of(server, *phrases):
 
 
 def knock(server, **handshake):
-    with contextlib.closing(protocol.Connection(server.port)) as connection:
-        with contextlib.suppress(protocol.Closed, OSError):
+    with contextlib.suppress(protocol.Closed, OSError):
+        with contextlib.closing(protocol.Connection(server.port)) as connection:
             connection.connect(**handshake)
+
+
+def crowd(stack, server, count):
+    """A refused connection is reset, which its client may see before connect() has returned."""
+    for _ in range(count):
+        with contextlib.suppress(ConnectionResetError):
+            stack.enter_context(socket.create_connection(("127.0.0.1", server.port)))
 
 
 def standalone_events(options):
@@ -44,9 +51,8 @@ def standalone_events(options):
         knock(server, last_zxid=2**60)
         silent = protocol.opened(server.port, 400).session
         logs_of(server, f"Expiring session 0x{silent.id:x}, timeout of {silent.timeout}ms exceeded")
-        with contextlib.ExitStack() as stack, contextlib.suppress(OSError):
-            for _ in range(9):
-                stack.enter_context(socket.create_connection(("127.0.0.1", server.port)))
+        with contextlib.ExitStack() as stack:
+            crowd(stack, server, 9)
             logs_of(server, "Too many connections")
         logs_of(server, "Too many connections from /127.0.0.1 - max is 8", "Len error 1195725856")
         server.stop()
@@ -61,8 +67,7 @@ def events_of_a_full_server(options):
                                       ({}, ("prlimit", "--nofile=200"), "Too many open files")):
         with alone(options, {"maxClientCnxns": "0", **settings}, wrapper=wrapper) as server:
             with contextlib.ExitStack() as stack:
-                for _ in range(200):
-                    stack.enter_context(socket.create_connection(("127.0.0.1", server.port)))
+                crowd(stack, server, 200)
                 text += logs_of(server, phrase)
     return text
 
