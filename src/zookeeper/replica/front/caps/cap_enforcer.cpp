@@ -10,9 +10,9 @@ void CapEnforcer::advance() {
     requests_.watch_held(*budgets_);
     sessions_.drop_departed();
     if (caps_.is_stale()) {
+      sessions_.before_caps_change(*budgets_);
       caps_.load();
       requests_.on_caps_changed();
-      sessions_.on_caps_changed();
       is_active_ = !caps_.caps().empty();
       stats_.caps = caps_.caps().size();
       stats_.caps_ignored = caps_.ignored();

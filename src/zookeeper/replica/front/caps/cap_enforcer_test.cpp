@@ -358,6 +358,21 @@ TEST(Caps, delay_new_sessions_in_order_but_not_resumed_ones) {  // S-216
   EXPECT_EQ(at.server.front.stats().sessions_delayed_by_caps, 6U);
 }
 
+TEST(Caps, delay_a_new_session_no_longer_because_other_caps_change) {  // S-216
+  CappedServer at;
+  at.set({CapScope::address, "10.9.0.0/16", {.sessions = 1}});
+  const Client first = Client::with_session(at.server, 40'000, "10.9.0.1");
+  Client second(at.server, "10.9.0.2");
+  second.send(connect_frame(10'000));
+  at.wait_ms(0);
+  EXPECT_TRUE(second.raw_output().empty());
+  for (const char* path : {"/a", "/ab", "/b"}) {
+    at.set({CapScope::subtree, path, {.requests = 100}});
+  }
+  at.wait_ms(1000);
+  EXPECT_FALSE(second.raw_output().empty());
+}
+
 TEST(Caps, can_be_removed_by_an_operator_whom_they_hit) {  // S-218
   CappedServer at;
   const Cap all{CapScope::address, "0.0.0.0/0", {.requests = 1, .bytes = 1, .sessions = 1}};

@@ -91,8 +91,10 @@ void SessionCaps::drop_departed() {
   }
 }
 
-void SessionCaps::on_caps_changed() {
+void SessionCaps::before_caps_change(CapBudgets& budgets) {
   for (const auto& [cap, line] : std::exchange(lines_, {})) {
+    // The new queue draws its own tokens. If these were dropped, each change of any cap would prolong the wait.
+    budgets.settle(caps_.caps()[cap].sessions, line.grant.tokens, clock_.now());
     for (const ConnectionRef ref : line.waiting) {
       if (Connection* connection = table_.find(ref)) {
         table_.make_ready(*connection);

@@ -28,8 +28,8 @@ class SessionCaps {
   [[nodiscard]] std::optional<MonoTime> next_due() const;
   // Call several times a second. Removes the clients that have given up from the queues, and closes their connections.
   void drop_departed();
-  // Call when the caps have changed. Every delayed handshake is checked again.
-  void on_caps_changed();
+  // Call just before the caps change. Every delayed handshake is checked again.
+  void before_caps_change(CapBudgets& budgets);
 
  private:
   struct Line {
