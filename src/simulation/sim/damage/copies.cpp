@@ -101,7 +101,10 @@ raft::LogId find_reach(const formats::ContentFormat& format, Disk& disk, const s
   }
   Copies copies{.entries = {mark.last, old.mark.last}};
   add_copies(format, disk, paths, directory.loss().has_value(), copies);
-  return *copies.entries.rbegin();
+  // A snapshot is written only after its entries. If those are missing, the blank blocks were not always blank, and
+  // nothing shows how many more of them held entries.
+  const raft::LogId last = *copies.entries.rbegin();
+  return !mark.is_final && !mark.is_current && last.index < copies.snapshot ? unknown : last;
 }
 
 void add_copies(const formats::ContentFormat& format, Disk& disk, const storage::Paths& paths, bool with_salvage,

@@ -9,6 +9,7 @@
 #include "replicated_log/storage/disk_error.hpp"
 #include "replicated_log/storage/opening/log_cut.hpp"
 #include "replicated_log/storage/opening/loss_review.hpp"
+#include "simulation/sim/damage/copies.hpp"
 #include "simulation/sim/testing/storage_life.hpp"
 
 namespace quorate::sim {
@@ -118,6 +119,7 @@ TEST(StorageEnvironment, a_zeroed_log_that_ends_before_the_snapshot_shows_no_end
   const std::string segment = "data/log/00000000000000000001.log";
   constexpr std::size_t kept = 2 * formats::log_block_bytes;
   disk.overwrite(segment, kept, std::string(disk.contents(segment).size() - kept, '\0'));
+  EXPECT_EQ(find_reach(wire::content_format, disk, test_paths).index, raft::unknown_index) << "the checker must agree";
   for (const bool is_readable_at_first : {true, false}) {
     disk.fail_reads(segment, is_readable_at_first ? UINT32_MAX : 0);
     const storage::StoredLoss loss = planned_cut(disk).loss;
