@@ -109,6 +109,8 @@ class Server : private host::DiskEnvironment,
     flush_lag_us_ = microseconds;
     has_had_flush_lag_ = has_had_flush_lag_ || microseconds > 0;
   }
+  // Leaves less free space than host::SpaceWatch wants, but more than a run needs. heal() ends that.
+  void leave_little_space();
   // While this is set, new writes never complete (F-308).
   void set_hung(bool is_hung) { is_hung_ = is_hung; }
   [[nodiscard]] bool is_hung() const { return is_hung_; }

@@ -31,6 +31,7 @@ constexpr std::int64_t read_us = 300;
 // catch up. The fault F-308 is meant to stall only writes.
 constexpr std::int64_t read_lag_us_max = 4'000'000;
 constexpr std::size_t snapshots_kept = 2;
+constexpr std::uint64_t log_margin_bytes = 256U << 20;
 
 // Runs a disk task that a crash interrupts. At random, the task runs fully, not at all, or up to one of its first disk
 // operations. If `tears` is set, the crash always occurs at the task's sync.
@@ -100,6 +101,11 @@ void Server::restore_backup() {
   }
 }
 
+void Server::leave_little_space() {
+  tell("report", "its disk has little free space");
+  disk_.set_capacity(disk_.used_bytes() + log_margin_bytes / 2);
+}
+
 void Server::start() {
   ensure(process_ == nullptr && !is_out_, "a server is started only if it is down and able to start");
   around_.network.set_power(id_, true);
@@ -118,8 +124,9 @@ void Server::start() {
     true_bytes.set_passing(std::nullopt);
     wear_.reach = std::max(wear_.reach, find_reach(format(), true_bytes, machine_paths));
   }
-  report_exchange_ =
-      around_.knobs.is_routine ? std::make_shared<host::ReportExchange>(id_, timing().election_us / 1000) : nullptr;
+  report_exchange_ = around_.knobs.exchanges_reports()
+                         ? std::make_shared<host::ReportExchange>(id_, timing().election_us / 1000)
+                         : nullptr;
   tempt_fate();
   const std::string aside = set_aside_on(disk_);
   MachineStart start;
@@ -386,6 +393,7 @@ void Server::begin_process(host::OpenedData data) {
                                      .snapshot_items_a_turn = knobs.snapshot_items,
                                      .snapshot_part_bytes = knobs.snapshot_part_bytes,
                                      .segments_for_followers_max = is_spared_ || lives_ % 2 == 0 ? SIZE_MAX : 4,
+                                     .log_margin_bytes = knobs.watches_space() ? log_margin_bytes : 0,
                                      .logger = logger()};
   host::DiskEnvironment& environment = *this;
   process_->storage.emplace(options, std::move(data.directory), std::move(data.wal), data.findings, *process_->node,

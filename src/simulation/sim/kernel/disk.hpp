@@ -72,6 +72,9 @@ class Disk final : public storage::Disk {
   void back_up(const std::string& path) { backups_.push_back(names_.at(path)); }
   // Replaces every file with a copy that has a new inode, as restoring a backup would (F-706).
   void copy_files();
+  // Copies the files back over those of `old`, which is an earlier state of this disk, from before a copy_files(). A
+  // file that `old` has too keeps the inode and the creation time that it has there.
+  void copy_files_over(const Disk& old);
   // While this is set, every sync of a file fails (F-306).
   void set_failing(bool is_failing) { is_failing_ = is_failing; }
   // While this is set, every change fails, as if the file system had been remounted read-only (F-309).

@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "simulation/sim/nemesis/strangers.hpp"
+
 namespace quorate::sim {
 namespace {
 
@@ -38,6 +40,21 @@ void LastingFaults::begin(const MachineSet& core) {
     }
   }
   nemesis_.stand_back(dead);
+  tempt_guards(core);
+}
+
+// These situations are harmless, but resemble those in which a guard holds a server back.
+void LastingFaults::tempt_guards(const MachineSet& core) {
+  has_rehearsal_ = prng_.chance(1, 4);
+  for (const auto& server : servers_) {
+    if (core.contains(server->id()) && has_rehearsal_) {
+      greet_from_rehearsal(around_, *server, [this] { return !has_ended_; });
+    }
+    if (core.contains(server->id()) && prng_.chance(1, 4)) {
+      has_little_space_ = true;
+      server->leave_little_space();
+    }
+  }
 }
 
 void LastingFaults::impose(Fate fate, Server& server) {

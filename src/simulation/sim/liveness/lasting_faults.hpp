@@ -24,6 +24,8 @@ class LastingFaults {
   void begin(const MachineSet& core);
   // Stops renewing the faults. The faults that are in effect end with the next Nemesis::heal().
   void end() { has_ended_ = true; }
+  [[nodiscard]] bool has_rehearsal() const { return has_rehearsal_; }
+  [[nodiscard]] bool has_little_space() const { return has_little_space_; }
 
  private:
   enum class Fate : std::uint8_t { dead, slow, far, deaf, mute, half_connected, erratic };
@@ -31,12 +33,15 @@ class LastingFaults {
 
   void impose(Fate fate, Server& server);
   void harass(Server& server);
+  void tempt_guards(const MachineSet& core);
 
   Surroundings around_;
   const Servers& servers_;
   Nemesis& nemesis_;
   Prng prng_;
   bool has_ended_ = false;
+  bool has_rehearsal_ = false;
+  bool has_little_space_ = false;
 };
 
 }  // namespace quorate::sim

@@ -193,6 +193,8 @@ void LivenessTrial::add_to(Report& report) const {
   count("quorums that went on alone, with groups", tried_.groups);
   count("quorums that went on alone, during a change of the members", tried_.open_change);
   count("quorums that went on alone, without their leader", tried_.leader_outside);
+  count("quorums that went on alone, beside a rehearsal", tried_.core && faults_.has_rehearsal());
+  count("quorums that went on alone, with little free space", tried_.core && faults_.has_little_space());
 }
 
 }  // namespace quorate::sim

@@ -1,10 +1,13 @@
 #include "simulation/sim/nemesis/strangers.hpp"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
+#include "replicated_log/paxos/restore.hpp"
 #include "simulation/sim/cluster/machine_start.hpp"
 #include "simulation/sim/cluster/place.hpp"
 
@@ -118,6 +121,29 @@ void greet_from_unlisted_copy(const Surroundings& around, Server& member, NodeId
   }
   around.scheduler.after(interval_us,
                          [around, &member, original, end] { greet_from_unlisted_copy(around, member, original, end); });
+}
+
+void greet_from_rehearsal(const Surroundings& around, Server& member, const std::function<bool()>& goes_on) {
+  constexpr std::int64_t interval_us = 300'000;  // This is shorter than the wait for a first election.
+  if (!goes_on()) {
+    return;
+  }
+  if (member.is_serving() && !member.is_paused()) {
+    const std::vector<raft::Member>& members = member.core().configuration().members;
+    const auto other = std::ranges::find_if(members, [&](const raft::Member& each) { return each.id != member.id(); });
+    if (other != members.end()) {
+      const formats::PeerIdentity sender{
+          .cluster = paxos::replacement_id({.fingerprint = 1, .source = simulated_cluster}, 1),
+          .server = other->id,
+          .incarnation = {.high = other->incarnation_high + stranger_incarnation_offset, .low = other->incarnation_low},
+          .start = 1};
+      const auto verdict = greet(member, {.sender = sender, .receiver = member.id(), .connection = 1});
+      if (around.judges.checks("R-801") && verdict == formats::Verdict::welcome) {
+        around.judges.violate("R-801", fmt::format("server {} admits a rehearsal of a restore", raw(member.id())));
+      }
+    }
+  }
+  around.scheduler.after(interval_us, [around, &member, goes_on] { greet_from_rehearsal(around, member, goes_on); });
 }
 
 Stranger::Stranger(const Surroundings& around, Kind kind, const Server& namesake,

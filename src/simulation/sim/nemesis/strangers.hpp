@@ -2,6 +2,7 @@
 
 // Simulated processes that wrongly use the id of one of the cluster's servers.
 
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -24,6 +25,10 @@ void greet_from_unlisted_copy(const Surroundings& around, Server& member, NodeId
 // F-111: sends `member` a hello with the server id of `namesake` but a different cluster id. Checks that the member
 // refuses it.
 void greet_from_other_cluster(const Surroundings& around, Server& member, const Server& namesake);
+
+// while `goes_on`, a rehearsal of a restore on an unlisted machine keeps greeting `member`, under the id of
+// another member. Its cluster descends from the real one, and yet must not keep `member` from voting.
+void greet_from_rehearsal(const Surroundings& around, Server& member, const std::function<bool()>& goes_on);
 
 // A server that speaks only the bootstrap protocol. It runs until it is destroyed.
 class Stranger final : private host::StartStage {

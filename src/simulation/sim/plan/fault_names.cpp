@@ -103,6 +103,8 @@ constexpr std::array names{
     Name{Kind::resize, "resize"},
     Name{Kind::rehost, "rehost"},
     Name{Kind::revoke, "revoke"},
+    Name{Kind::rehearse, "rehearse"},
+    Name{Kind::run_low, "run_low"},
 };
 
 }  // namespace

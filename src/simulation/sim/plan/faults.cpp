@@ -473,6 +473,7 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
         (plan.knobs.scenario == Scenario::upgrade || (plan.knobs.scenario == Scenario::none && plan.seed % 5 == 2));
     plan.program = options.program;
   }
+  draw_lock_hold(plan);
   std::ranges::sort(plan.faults, {},
                     [](const Fault& fault) { return std::tuple(fault.at_us, fault.kind, fault.server, fault.amount); });
   if (options.until_us != 0) {  // Shorten the run only after drawing, so that the seed's faults stay the same.

@@ -113,6 +113,8 @@ struct Fault {
     resize,       // Members are added and removed.
     rehost,       // All voters are replaced by new machines.
     revoke,       // A login is revoked while a member is away.
+    rehearse,     // All members restart while a restore is rehearsed on another machine.
+    run_low,      // Some members have little free space for a while.
   };
 
   Kind kind{};

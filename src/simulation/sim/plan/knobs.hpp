@@ -63,6 +63,7 @@ struct Knobs {
   bool has_keeper_extensions = false;
   bool has_wide_counters = false;  // The servers with odd ids have wideSequenceCounters (S-250).
   bool has_grants = false;         // Some clients change the access rules, and use the paths that those guard.
+  std::int32_t lock_hold_ms = 0;   // the tree begins with a hold on locks of this length. 0 is no hold.
 
   bool has_groups = false;      // the voters get groups and weights, which change during the run.
   QuorumGroups groups = {};     // Those of the first configuration files.
@@ -116,6 +117,9 @@ struct Knobs {
   [[nodiscard]] bool is_behind_nat(NodeId id) const {
     return spares == 0 && !is_routine && (nat_machines >> raw(id) & 1U) != 0;
   }
+  // The runs that demand progress have the guards that could stop it.
+  [[nodiscard]] bool watches_space() const { return is_routine || heals_quorum_first; }
+  [[nodiscard]] bool exchanges_reports() const { return is_routine || scenario == Scenario::restored; }
   [[nodiscard]] bool runs_bootstrap() const { return scenario >= Scenario::bootstrap; }
   // Returns how long a healthy cluster may take to answer: ten round trips and flushes, plus a heartbeat interval
   // (I-402).

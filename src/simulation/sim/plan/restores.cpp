@@ -49,4 +49,13 @@ void draw_restores(Plan& plan) {
   }
 }
 
+void draw_lock_hold(Plan& plan) {
+  Prng prng(plan.seed * 2 + 445'000'000'001);
+  Knobs& knobs = plan.knobs;
+  if (plan.program == ProgramKind::replica &&
+      (knobs.scenario == Scenario::restored || (knobs.is_routine && prng.chance(1, 4)))) {
+    knobs.lock_hold_ms = static_cast<std::int32_t>(prng.between(2'000, 20'000));
+  }
+}
+
 }  // namespace quorate::sim

@@ -38,7 +38,8 @@ void draw_routine(Prng& prng, Plan& plan) {
     plan.knobs.earlier_removals = static_cast<unsigned>(formats::removed_members_max - prng.below(3));
     add(grow_old, 0);
   }
-  std::vector kinds{move_disks, move_disks, move_disks, restart_all, outage, mistype, resize, resize, rehost};
+  std::vector kinds{move_disks, move_disks, move_disks, restart_all, outage, mistype,
+                    resize,     resize,     rehost,     rehearse,    run_low};
   // The model of the history does not know the changes of access rules.
   if (plan.program == ProgramKind::replica || plan.program == ProgramKind::recipes) {
     kinds.push_back(revoke);

@@ -111,7 +111,15 @@ void Fleet::restart(NodeId id, Stop how) {
 void Fleet::move_directory(NodeId id) {
   if (!has_failed()) {
     around_.trace.event(id, "copy", "of its current directory, on a new disk");
+    left_disks_.insert_or_assign(id, at(id).disk());
     at(id).disk().copy_files();
+  }
+}
+
+void Fleet::move_directory_back(NodeId id) {
+  if (!has_failed()) {
+    around_.trace.event(id, "copy", "of its current directory, over its old files");
+    at(id).disk().copy_files_over(left_disks_.at(id));
   }
 }
 

@@ -66,6 +66,8 @@ class Fleet {
   void restart(NodeId id, Stop how);
   // Copies the stopped server's files to a new disk, one by one.
   void move_directory(NodeId id);
+  // Copies them back over the files that the last move_directory() has left behind.
+  void move_directory_back(NodeId id);
   // Tells the stopped server that its copied directory is current.
   void trust_copy(NodeId id);
 
@@ -85,6 +87,7 @@ class Fleet {
   std::vector<Server*> servers_;
   MachineSet on_;
   Layout layout_;
+  std::map<NodeId, Disk> left_disks_;
   std::map<std::string, std::uint64_t> goals_;
 };
 

@@ -2,10 +2,15 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <tuple>
+#include <vector>
 
+#include "simulation/sim/nemesis/strangers.hpp"
+#include "support/base/generic/collect.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
+#include "zookeeper/tree/common/high_counter.hpp"
 #include "zookeeper/wire/zookeeper/access_requests.hpp"
 #include "zookeeper/wire/zookeeper/client/requests.hpp"
 
@@ -35,11 +40,13 @@ MachineSet Maintainer::all_but(NodeId id) const {
 }
 
 // Stops all of the servers, and then starts them one by one, at the same moment or with pauses.
-void Maintainer::restart_at_once(const MachineSet& servers, bool moves) {
+void Maintainer::restart_at_once(const MachineSet& servers, Move move) {
   for (const NodeId id : fleet_.in_some_order(servers, prng_)) {
     fleet_.stop(id, draw_stop(prng_));
-    if (moves) {
+    if (move == Move::to_new_disk) {
       fleet_.move_directory(id);
+    } else if (move == Move::back) {
+      fleet_.move_directory_back(id);
     }
   }
   fleet_.wait(prng_.between(0, downtime_us_max));
@@ -64,22 +71,24 @@ void Maintainer::grow_old() {
     return around.judges.leaders() >= leaderships;
   });
   if (session_ != nullptr) {
-    exhaust_counter();
+    std::ignore = session_->call(wire::Opcode::create, create_body("/old", "", tree::CreateMode::persistent));
+    exhaust_counter(INT32_MAX);
+    exhaust_counter(tree::HighCounter::eleven_digits_from - 1);
+    session_->demand("a write beside a used-up counter", wire::Opcode::set_data, set_data_body("/old", "", -1));
+    fleet_.count("sequence counters at their limit");
   }
 }
 
-// Creates sequential znodes until their parent's counter has passed 2^31. Each create may succeed or fail, as the model
-// decides, but the cluster must go on.
-void Maintainer::exhaust_counter() {
+// Creates sequential znodes until their parent's counter would pass `end`. Each create may succeed or fail, as the
+// model decides, but the cluster must go on.
+void Maintainer::exhaust_counter(std::int64_t end) {
   constexpr std::int32_t numbers_left = 2;
-  std::ignore = session_->call(wire::Opcode::create, create_body("/old", "", tree::CreateMode::persistent));
   session_->demand("raising a sequence counter", wire::Opcode::raise_counter,
-                   wire::encode_raise_counter("/old", INT32_MAX - numbers_left));
+                   wire::encode_raise_counter("/old", end - numbers_left));
   for (std::int32_t count = 0; count < 2 * numbers_left; ++count) {
     std::ignore =
         session_->call(wire::Opcode::create, create_body("/old/n-", "", tree::CreateMode::persistent_sequential));
   }
-  fleet_.count("sequence counters at their limit");
 }
 
 // ---- Tasks that move data directories to new disks.
@@ -95,16 +104,29 @@ void Maintainer::move_disks() {
     move_beside(absent, moved);
   } else if (prng_.chance(1, 2)) {
     fleet_.count("moves of several directories at once", moved.size() > 1);
-    restart_at_once(moved, true);
+    restart_at_once(moved, Move::to_new_disk);
   } else {
     fleet_.count("moves of directories in turn");
     for (const NodeId id : fleet_.in_some_order(moved, prng_)) {
       MachineSet one;
       one.insert(id);
-      restart_at_once(one, true);
+      restart_at_once(one, Move::to_new_disk);
       checker_.expect_service(layout_.members);
     }
   }
+  if (prng_.chance(1, 3)) {
+    move_back(moved);
+  }
+}
+
+// the files get their old creation times back, and must still count as newer than those that they have left.
+void Maintainer::move_back(const MachineSet& moved) {
+  fleet_.count("moves of directories back over their old files");
+  checker_.expect_service(layout_.members);
+  restart_at_once(moved, Move::back);
+  // The peers compare the creation times at each later start too.
+  checker_.expect_service(layout_.members);
+  restart_all();
 }
 
 // while a voter is down, servers with copied directories may withhold their votes if the other voters are not a
@@ -115,7 +137,7 @@ void Maintainer::move_beside(NodeId absent, const MachineSet& moved) {
   fleet_.count("moves of directories beside a dead member");
   fleet_.stop(absent, Fleet::Stop::power);
   checker_.expect_service(all_but(absent));
-  restart_at_once(moved, true);
+  restart_at_once(moved, Move::to_new_disk);
   const auto untouched = std::ranges::count_if(fleet_.ids_of(all_but(absent)),
                                                [&](NodeId id) { return layout_.votes(id) && !moved.contains(id); });
   const bool may_wait = layout_.votes(absent) && 2 * untouched <= layout_.voters();
@@ -136,7 +158,7 @@ void Maintainer::move_beside(NodeId absent, const MachineSet& moved) {
 void Maintainer::restart_all() {
   if (prng_.chance(1, 2)) {
     fleet_.count("restarts of all members at once");
-    return restart_at_once(layout_.members, false);
+    return restart_at_once(layout_.members);
   }
   fleet_.count("rolling restarts");
   for (const NodeId id : fleet_.in_some_order(layout_.members, prng_)) {
@@ -160,7 +182,7 @@ void Maintainer::outage() {
   for (const NodeId id : fleet_.ids_of(layout_.members)) {
     fleet_.stop(id, how);
   }
-  restart_at_once(layout_.members, false);
+  restart_at_once(layout_.members);
 }
 
 void Maintainer::mistype() {
@@ -176,6 +198,40 @@ void Maintainer::mistype() {
   fleet_.restart(id, draw_stop(prng_));
 }
 
+// ---- Tasks that are harmless, but resemble a danger that a guard looks for.
+
+// all members restart while a restore of their own backup runs on a spare machine, with their server lines.
+void Maintainer::rehearse() {
+  fleet_.count("restarts beside a rehearsal of a restore");
+  const auto goes_on = std::make_shared<bool>(true);
+  for (const NodeId id : fleet_.ids_of(layout_.members)) {
+    greet_from_rehearsal(fleet_.around(), fleet_.at(id), [goes_on] { return *goes_on; });
+  }
+  restart_at_once(layout_.members);
+  checker_.expect_service(layout_.members);
+  *goes_on = false;
+}
+
+// members with little free space stop applying ahead of their disks, but go on serving without a restart.
+void Maintainer::run_low() {
+  fleet_.count("members with little free space");
+  Fleet::Ids low = fleet_.in_some_order(layout_.members, prng_);
+  low.resize(1 + prng_.below(low.size()));
+  const auto starts = [&] { return vector_of(low, [this](NodeId id) { return fleet_.at(id).lives(); }); };
+  const std::vector<std::uint64_t> before = starts();
+  for (const NodeId id : low) {
+    fleet_.at(id).leave_little_space();
+  }
+  fleet_.wait(2 * downtime_us_max);
+  checker_.expect_service(layout_.members);
+  if (Judges& judges = fleet_.around().judges; judges.checks("I-411") && starts() != before) {
+    judges.violate("I-411", "a server restarts for lack of space, although its disk is not full");
+  }
+  for (const NodeId id : low) {
+    fleet_.at(id).heal();
+  }
+}
+
 // ---- The task that revokes a login while a member is down.
 
 // A revocation must not wait for an absent member, even if the other members have restarted since they last heard it.
@@ -186,7 +242,7 @@ void Maintainer::revoke() {
   }
   fleet_.stop(absent, Fleet::Stop::power);
   if (prng_.chance(1, 2)) {
-    restart_at_once(all_but(absent), false);
+    restart_at_once(all_but(absent));
   }
   checker_.expect_service(all_but(absent));
   fleet_.wait(prng_.between(0, downtime_us_max));

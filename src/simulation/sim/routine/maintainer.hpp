@@ -2,6 +2,8 @@
 
 // Does the routine tasks that keep the members as they are. No task loses data, and each ends with all members started.
 
+#include <cstdint>
+
 #include "simulation/sim/routine/fleet.hpp"
 #include "simulation/sim/routine/operator_session.hpp"
 #include "simulation/sim/routine/routine_checker.hpp"
@@ -21,13 +23,18 @@ class Maintainer {
   void outage();
   void mistype();
   void revoke();
+  void rehearse();
+  void run_low();
 
  private:
+  enum class Move : std::uint8_t { none, to_new_disk, back };
+
   [[nodiscard]] NodeId draw_absentee();
   [[nodiscard]] MachineSet all_but(NodeId id) const;
-  void restart_at_once(const MachineSet& servers, bool moves);
+  void restart_at_once(const MachineSet& servers, Move move = Move::none);
+  void move_back(const MachineSet& moved);
   void move_beside(NodeId absent, const MachineSet& moved);
-  void exhaust_counter();
+  void exhaust_counter(std::int64_t end);
 
   Fleet& fleet_;
   RoutineChecker& checker_;

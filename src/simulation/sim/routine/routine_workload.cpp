@@ -63,6 +63,10 @@ void RoutineWorkload::carry_out(const Fault& task) {
       return maintainer.mistype();
     case Fault::Kind::revoke:
       return maintainer.revoke();
+    case Fault::Kind::rehearse:
+      return maintainer.rehearse();
+    case Fault::Kind::run_low:
+      return maintainer.run_low();
     case Fault::Kind::resize:
       return Resizer(fleet_, checker_, session, prng).resize();
     case Fault::Kind::rehost:
@@ -81,7 +85,8 @@ void RoutineWorkload::list_goals() {
         "restarts of all members at once", "outages soon after an election", "election timeouts that were corrected",
         "changes of the members by restarts", "changes of the members by reloaded lines",
         "changes of the members by reconfig", "changes of the members with a forgotten file",
-        "moves to new hosts by restarts"}) {
+        "moves to new hosts by restarts", "moves of directories back over their old files",
+        "restarts beside a rehearsal of a restore", "members with little free space"}) {
     fleet_.count(goal, false);
   }
   if (!replicas_.empty()) {

@@ -6,6 +6,7 @@
 
 #include "replicated_log/formats/entry/configuration.hpp"
 #include "support/base/ensure.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
 namespace quorate::sim {
@@ -32,6 +33,10 @@ Chronicle::Chronicle(Judges& judges) : judges_(judges), written_(1) {
   for (const auto& [path, znode] : tree_.znodes) {
     remember_version(path, Zxid{});
   }
+}
+
+void Chronicle::begin_with_lock_hold(std::int32_t timeout_ms) {
+  tree_.sessions[raw(replica::lock_hold_session)].timeout_ms = -timeout_ms;
 }
 
 const Written* Chronicle::find(Zxid zxid) const {
@@ -341,7 +346,8 @@ void Chronicle::expire(const wire::Command& command, const raft::Entry& entry, W
     return;
   }
   written.is_void = false;
-  written.timeout_ms = session->timeout_ms;
+  // A revoked session has a negative timeout. The hold on locks is one, and must last as long as a live session.
+  written.timeout_ms = command.session == replica::lock_hold_session ? -session->timeout_ms : session->timeout_ms;
   tree_.close_session(context_, command.session);
 }
 

@@ -84,6 +84,8 @@ class Chronicle {
 
   // Must be called once for every committed entry, in log order.
   const Written& committed(const raft::Entry& entry);
+  // Says that the tree begins with a hold on locks.
+  void begin_with_lock_hold(std::int32_t timeout_ms);
   // Says that a new client takes over this session with each resume, as the links of the HTTP gateway do (W-203).
   void restart_xids_on_resume(SessionId session) { relayed_.insert(session); }
   [[nodiscard]] const MembersModel& members() const { return members_; }

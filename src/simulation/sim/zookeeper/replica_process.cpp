@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "simulation/sim/zookeeper/user_requests.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 #include "zookeeper/replica/front/auth/digest.hpp"
 #include "zookeeper/replica/survivor.hpp"
 
@@ -37,6 +38,9 @@ formats::SnapshotSink ReplicaProcess::sink() {
 replica::Restored ReplicaProcess::with_loaded_tree(node::StoredLog stored) {
   if (raw(stored.log.snapshot.index) == 0) {
     loaded_ = tree::Tree(0);  // No snapshot is in use, so discard whatever was loaded from a damaged one.
+    if (const std::int32_t hold_ms = around_.knobs.lock_hold_ms; hold_ms > 0) {
+      (void)loaded_.put_back_session({.id = replica::lock_hold_session, .timeout_ms = -hold_ms});
+    }
   }
   return replica::Restored::of(std::move(stored), std::move(loaded_));
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "simulation/sim/history/linearizability.hpp"
+#include "zookeeper/replica/common/lock_hold.hpp"
 
 namespace quorate::sim {
 
@@ -14,11 +15,17 @@ ReplicaWorkload::ReplicaWorkload(const Surroundings& around, std::uint64_t seed)
       chronicle_(around.judges),
       society_{.around = around, .servers = servers_, .chronicle = chronicle_},
       times_(around, servers_, fork(seed, 724)) {
+  if (around_.knobs.lock_hold_ms > 0) {
+    chronicle_.begin_with_lock_hold(around_.knobs.lock_hold_ms);
+  }
   around_.judges.tell_of_commits([this](const raft::Entry& entry) {
     const Written& written = chronicle_.committed(entry);
     times_.committed(entry, written);
     if (written.kind == wire::CommandKind::expire_session && !written.is_void) {
       judge_expiry(entry.term, written);
+    }
+    if (chronicle_.find_session(replica::lock_hold_session) != nullptr) {
+      judge_held_write(written);
     }
     level_rises_ += around_.knobs.scenario == Scenario::upgrade && written.level > around_.knobs.held_level ? 1U : 0U;
     keeper_writes_ += written.is_extension ? 1U : 0U;
@@ -38,6 +45,18 @@ void ReplicaWorkload::judge_expiry(Term term, const Written& written) {
                              raw(reign.leader), raw(written.session), waited_us / 1000, written.timeout_ms));
   }
   society_.expired.emplace(written.session, Society::Expiry{.at = around_.scheduler.now(), .by = reign.leader});
+}
+
+// the hold on locks keeps ephemeral creates back, and no other write.
+void ReplicaWorkload::judge_held_write(const Written& written) {
+  writes_during_hold_ += written.changes.empty() ? 0U : 1U;
+  for (const ZnodeChange& change : written.changes) {
+    const ZnodeVersion* const znode = chronicle_.find(change.path, chronicle_.last());
+    if (around_.judges.checks("R-432") && znode != nullptr &&
+        chronicle_.find_session(SessionId{znode->stat.ephemeral_owner}) != nullptr) {
+      around_.judges.violate("R-432", change.path + " is created as an ephemeral znode during the hold (R-445)");
+    }
+  }
 }
 
 ReplicaWorkload::~ReplicaWorkload() = default;
@@ -146,6 +165,7 @@ void ReplicaWorkload::add_to(Report& report) const {
   report.goals["steps of wall clocks"] += times_.steps();
   report.goals["TTLs checked against the true time"] += times_.checked_ttls();
   report.goals["rises of the feature level"] += level_rises_;
+  report.goals["writes during a hold on locks"] += writes_during_hold_;
   report.goals["watch events"] += society_.events;
   for (const auto& reader : readers_) {
     report.goals["reads in read-only sessions"] += reader->reads();

@@ -49,6 +49,7 @@ class ReplicaWorkload : public Workload {
 
  private:
   void judge_expiry(Term term, const Written& written);
+  void judge_held_write(const Written& written);
 
   Surroundings around_;
   std::uint64_t seed_;
@@ -64,6 +65,7 @@ class ReplicaWorkload : public Workload {
   LossTrial loss_trial_{around_, servers_, fork(seed_, 424)};
   std::uint64_t undecided_histories_ = 0;
   std::uint64_t level_rises_ = 0;
+  std::uint64_t writes_during_hold_ = 0;
   std::uint64_t keeper_writes_ = 0;
   std::uint64_t subtrees_removed_ = 0;  // Recursive removals that deleted more than one znode.
 };
