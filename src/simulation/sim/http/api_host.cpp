@@ -61,17 +61,14 @@ ApiHost::~ApiHost() {
   end_process();
 }
 
-void ApiHost::answer(std::string_view route, const std::string& body, const net::http::Responder& responder) {
+void ApiHost::answer(std::string_view route, const net::http::Request& request, const net::http::Responder& responder) {
   if (!server_.is_serving()) {
     return;
   }
   if (!service_) {
     begin_process();
   }
-  net::http::Request request;
-  request.method = "POST";
-  request.body = body;
-  const http_api::ApiRoute* const found = http_api::find_api_route(route, /*prefers_post=*/true);
+  const http_api::ApiRoute* const found = http_api::find_api_route(route, /*prefers_post=*/request.method == "POST");
   const http_api::Caller caller{.ip = "10.0.0.1",
                                 .identity = replica::VerifiedIdentity{.scheme = "sasl", .id = "contender"}};
   post([this, found, call = http_api::ApiCall(found, request, responder).with_caller(caller)] {
@@ -81,6 +78,7 @@ void ApiHost::answer(std::string_view route, const std::string& body, const net:
 
 void ApiHost::begin_process() {
   http_api::Host& host = *this;
+  follower_.emplace(server_.process().replica(), nullptr);
   service_ = std::make_unique<http_api::Service>(host);
   fresh_reads_ = std::make_unique<http_api::FreshReads>(
       [this](std::uint64_t id, bool by_lease) { server_.process().ask_barrier(id, by_lease, now()); });
@@ -93,6 +91,7 @@ void ApiHost::begin_process() {
 // Without a service, nothing that is being destroyed can reach the server or add a task.
 void ApiHost::end_process() {
   service_.reset();
+  follower_.reset();
   fresh_reads_.reset();
   tasks_.clear();
 }
@@ -100,6 +99,7 @@ void ApiHost::end_process() {
 void ApiHost::tick() {
   constexpr std::int64_t tick_ms = 1000;
   fresh_reads_->tick(now());
+  follower_->tick(now());
   after(tick_ms, [this] { tick(); });
 }
 

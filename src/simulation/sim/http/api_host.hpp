@@ -13,6 +13,7 @@
 #include "support/net/http/message.hpp"
 #include "zookeeper/http_api/host.hpp"
 #include "zookeeper/http_api/reads/fresh_reads.hpp"
+#include "zookeeper/http_api/reads/tree_follower.hpp"
 #include "zookeeper/http_api/service/service.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 
@@ -25,8 +26,8 @@ class ApiHost final : private http_api::Host, private http_api::MainLoop, privat
   ApiHost(const Surroundings& around, ReplicaServer& server, Prng prng);
   ~ApiHost() override;
 
-  // Passes a POST of a caller with a login to the API. If the process is down or ends first, `responder` is dropped.
-  void answer(std::string_view route, const std::string& body, const net::http::Responder& responder);
+  // Passes a request of a caller with a login to the API. If the process is down or ends first, `responder` is dropped.
+  void answer(std::string_view route, const net::http::Request& request, const net::http::Responder& responder);
   // Whether a load balancer's health check would pass.
   [[nodiscard]] bool is_ready() const { return server_.is_serving() && !server_.is_paused() && !is_stale(); }
   [[nodiscard]] bool has_drifted() const { return server_.clock().has_drifted(); }
@@ -66,6 +67,7 @@ class ApiHost final : private http_api::Host, private http_api::MainLoop, privat
   [[nodiscard]] replica::Replica& replica() override { return server_.process().replica(); }
   [[nodiscard]] bool is_stale() const override { return !server_.takes_clients() || !has_leader(); }
   void await_fresh(bool by_lease, std::function<void(http_api::MainLoop&, bool is_fresh)> done) override;
+  [[nodiscard]] http_api::TreeFollower& follower() override { return *follower_; }
   [[nodiscard]] replica::CapBudgets& cap_budgets() override { return server_.process().cap_budgets(); }
   void count_delay_by_cap() override {}
   [[nodiscard]] replica::TrafficSample& traffic() override { return traffic_; }
@@ -90,6 +92,7 @@ class ApiHost final : private http_api::Host, private http_api::MainLoop, privat
   // These belong to the running process. The tasks are kept here, so that none outlives it in the scheduler.
   std::map<std::uint64_t, Task> tasks_;
   std::map<ConnectionId, Link*> links_;
+  std::optional<http_api::TreeFollower> follower_;
   std::unique_ptr<http_api::FreshReads> fresh_reads_;
   std::unique_ptr<http_api::Service> service_;
 };

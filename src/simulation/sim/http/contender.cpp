@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "zookeeper/http_api/routes/refusal.hpp"
+
 namespace quorate::sim {
 namespace {
 
@@ -170,6 +172,11 @@ void Contender::on_acquired(const HttpAnswer& answer) {
   } else if (error == "Superseded" || error == "Busy") {
     ++stage_.goals[error == "Busy" ? http_goals::busy : http_goals::superseded];
   }
+  // A careless program goes on to its guarded write, with the key of the refusal.
+  if (error == "Locked" && !life_.key.empty() && !stage_.is_over && prng_.chance(1, 4)) {
+    life_.fence = 0;
+    write();
+  }
   if (error == "Locked" && !stage_.is_over && (life_.key.empty() || prng_.chance(1, 4))) {
     life_.is_waiting = false;
     later(0, life_.key.empty() ? &Contender::think : &Contender::release);
@@ -243,9 +250,13 @@ void Contender::work() {
 // The transaction deletes the znode that it creates, so a second execution would succeed and show in the log.
 void Contender::write() {
   const bool is_guarded = prng_.chance(3, 4);
-  const std::string path = stage_.checker.begin_write(lock_, is_guarded ? life_.fence : 0);
+  const bool names_session = !stage_.borrows_sessions || stage_.is_over || prng_.chance(1, 2);
+  const bool asks_for_holder = is_guarded && names_session && prng_.chance(1, 2);
+  // A late request that asks for the holder may find a later hold of its session, so it has no fence.
+  const std::string path = stage_.checker.begin_write(lock_, is_guarded ? life_.session : 0,
+                                                      is_guarded && !asks_for_holder ? life_.fence : 0);
   JsonWriter body;
-  if (!stage_.borrows_sessions || stage_.is_over || prng_.chance(1, 2)) {
+  if (names_session) {
     body.field("session", life_.token);
   }
   body.key("operations").begin_array();
@@ -254,10 +265,13 @@ void Contender::write() {
     body.field("op", operation).field("path", znode).end();
   };
   if (is_guarded) {
-    add("check", life_.key);
+    add(asks_for_holder ? "holds" : "check", asks_for_holder ? lock_ : life_.key);
   }
   add("create", path);
   add("delete", path);
+  if (prng_.chance(1, 2)) {
+    add("stat", lock_);  // With this, the guard is decided in the log entry, and not beforehand (W-113).
+  }
   const HttpRequest request{.route = "txn",
                             .body = body.finish(),
                             .timeout_ms = 10 * contender_timeout_ms,
@@ -266,13 +280,12 @@ void Contender::write() {
   stage_.balancer.send(request, [this, path](const HttpAnswer& answer) {
     using enum HttpChecker::Outcome;
     const std::string error = answer.error();
-    stage_.checker.end_write(path, answer.is_ok()                               ? done
-                                   : error.empty() || error == "ConnectionLoss" ? unknown
-                                                                                : refused);
-    if (answer.is_ok() || error == "NoNode" || error == "ConnectionLoss") {
-      ++stage_.goals[answer.is_ok()      ? http_goals::written
-                     : error == "NoNode" ? http_goals::fenced
-                                         : http_goals::in_doubt];
+    stage_.checker.end_write(path, answer.is_ok()                                                       ? done
+                                   : error.empty() || answer.status == http_api::unknown_outcome_status ? unknown
+                                                                                                        : refused);
+    const bool is_fenced = error == "NoNode" || error == "NotHolder";
+    if (answer.is_ok() || is_fenced || error == "ConnectionLoss") {
+      ++stage_.goals[answer.is_ok() ? http_goals::written : is_fenced ? http_goals::fenced : http_goals::in_doubt];
     }
   });
 }

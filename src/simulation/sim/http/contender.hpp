@@ -1,28 +1,14 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "simulation/sim/http/http_checker.hpp"
-#include "simulation/sim/http/load_balancer.hpp"
-#include "simulation/sim/recipes/recipe_checker.hpp"
+#include "simulation/sim/http/http_stage.hpp"
 #include "support/base/json_writer.hpp"
 
 namespace quorate::sim {
-
-// The state that the contenders of a run share.
-struct HttpStage {
-  Surroundings around;
-  LoadBalancer& balancer;
-  HttpChecker& checker;
-  RecipeChecker& grants;
-  bool borrows_sessions = false;  // Some writes name no session.
-  bool is_over = false;           // All faults have ended.
-  std::map<std::string, std::uint64_t> goals = {};
-};
 
 // A program that follows docs/http-api.md: it opens a session, sends keep-alives, takes a lock, writes under it and
 // releases it. Its process pauses and crashes. Once the run is over, it must get the lock one more time.

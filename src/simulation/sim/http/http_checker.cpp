@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "simulation/sim/zookeeper/transaction_model.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/wire/zookeeper/client/lock_line.hpp"
 
@@ -45,6 +46,11 @@ void HttpChecker::executed(const std::string& path, Write& write) {
     violate("W-102",
             fmt::format("the write of {} takes effect {}", path, write.is_refused ? "after its refusal" : "twice"));
   }
+  if (write.holder != 0 && around_.judges.checks("G-1") &&
+      first_in_queue(chronicle_.tree(), write.lock) != write.holder) {
+    violate("G-1",
+            fmt::format("session {:x} makes a guarded write without holding {} (W-113)", write.holder, write.lock));
+  }
   if (write.fence != 0) {
     const std::int64_t newest = std::exchange(fences_[write.lock], write.fence);
     if (around_.judges.checks("G-6") && write.fence < newest) {
@@ -62,7 +68,7 @@ void HttpChecker::leased(std::int64_t session, std::int64_t timeout_ms, MonoTime
                                  is_gone ? "has ended" : fmt::format("has a timeout of {} ms", timeout_ms), left_ms));
   }
   leases_[session] = std::max(leases_[session], end);
-  chronicle_.restart_xids_on_resume(SessionId{session});
+  opened(session);
 }
 
 void HttpChecker::told_of_end(std::int64_t session) {
@@ -77,9 +83,9 @@ void HttpChecker::released(const std::string& key) {
   }
 }
 
-std::string HttpChecker::begin_write(const std::string& lock, std::int64_t fence) {
+std::string HttpChecker::begin_write(const std::string& lock, std::int64_t holder, std::int64_t fence) {
   std::string path = fmt::format("/write{}", writes_.size());
-  writes_.emplace(path, Write{.lock = lock, .fence = fence});
+  writes_.emplace(path, Write{.lock = lock, .holder = holder, .fence = fence});
   return path;
 }
 

@@ -23,6 +23,7 @@ class HttpChecker {
   // Must be called for each log entry when that entry is committed.
   void committed(const Written& written);
 
+  void opened(std::int64_t session) { chronicle_.restart_xids_on_resume(SessionId{session}); }
   // An answer has promised that the session lives until `end`.
   void leased(std::int64_t session, std::int64_t timeout_ms, MonoTime end);
   // An answer has said that the session is gone.
@@ -31,13 +32,15 @@ class HttpChecker {
   // When a znode has last left the queue of this lock.
   [[nodiscard]] MonoTime last_departure(const std::string& lock) { return departures_[lock]; }
 
-  // Returns the path of a znode that only this write creates. `fence` is 0 unless the write checks a key of `lock`.
-  [[nodiscard]] std::string begin_write(const std::string& lock, std::int64_t fence);
+  // Returns the path of a znode that only this write creates. `holder` is 0 unless the write demands that this session
+  // holds `lock`. `fence` is 0 unless it does so by a key that was granted.
+  [[nodiscard]] std::string begin_write(const std::string& lock, std::int64_t holder, std::int64_t fence);
   void end_write(const std::string& path, Outcome outcome);
 
  private:
   struct Write {
     std::string lock;
+    std::int64_t holder = 0;
     std::int64_t fence = 0;
     bool is_committed = false;
     bool is_refused = false;

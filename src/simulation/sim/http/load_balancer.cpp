@@ -104,7 +104,11 @@ void LoadBalancer::forward(const std::shared_ptr<Exchange>& exchange, ApiHost& h
     }
   };
   around_.scheduler.after(delay_us + draw_delay_us(request), [&host, exchange, receiver] {
-    host.answer(exchange->request.route, exchange->request.body, net::http::Responder(receiver, exchange->signals));
+    net::http::Request sent;
+    sent.method = exchange->request.query.empty() ? "POST" : "GET";
+    sent.query = exchange->request.query;
+    sent.body = exchange->request.body;
+    host.answer(exchange->request.route, sent, net::http::Responder(receiver, exchange->signals));
   });
 }
 

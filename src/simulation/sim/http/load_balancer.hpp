@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "simulation/sim/checkers/report.hpp"
 #include "simulation/sim/http/api_host.hpp"
@@ -14,6 +15,7 @@ namespace quorate::sim {
 
 struct HttpRequest {
   std::string_view route{};
+  std::vector<net::http::Field> query{};  // A request with a query is a GET.
   std::string body{};
   std::int64_t timeout_ms = 0;  // The caller hangs up after this long.
   bool is_repeatable = true;    // The manual allows sending it twice.

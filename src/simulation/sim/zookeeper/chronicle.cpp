@@ -292,6 +292,9 @@ void Chronicle::operate(const wire::Command& command, Written& written) {
     return;
   }
   if (const auto* multi = std::get_if<wire::MultiRequest>(&request_)) {
+    if (!multi->plan.empty()) {
+      return transactions_.apply(tree_, context_, *multi);
+    }
     written.results = tree_.multi(context_, multi->operations);
     written.opcodes.assign(multi->opcodes.begin(), multi->opcodes.end());
     return;

@@ -17,6 +17,7 @@
 #include "replicated_log/raft/common/entry.hpp"
 #include "simulation/sim/checkers/judges.hpp"
 #include "simulation/sim/zookeeper/members_model.hpp"
+#include "simulation/sim/zookeeper/transaction_model.hpp"
 #include "support/base/ids.hpp"
 #include "zookeeper/tree/testing/access_model.hpp"
 #include "zookeeper/tree/testing/tree_model.hpp"
@@ -145,6 +146,7 @@ class Chronicle {
   Judges& judges_;
   tree::testing::TreeModel tree_;
   MembersModel members_;
+  TransactionModel transactions_;
   std::map<Zxid, tree::testing::AccessModel> access_{{Zxid{}, {}}};
   std::map<NodeId, Stream> streams_;
   std::map<std::string, Past, std::less<>> past_;
