@@ -8,6 +8,12 @@
 #include "zookeeper/tree/common/path.hpp"
 
 namespace quorate::http_api {
+namespace {
+
+const HttpRefusal unconfirmed{503, "Unavailable",
+                              "No leader has confirmed that this server is up to date. Ask another server."};
+
+}  // namespace
 
 ReadPoint ReadPoint::of(MainLoop& loop) {
   return {.zxid = loop.replica().tree().last_zxid(), .is_stale = loop.is_stale()};
@@ -40,27 +46,51 @@ Handler ReadGate::at_read_level(const Handler& handler, const ApiCall& call) {
   if (level == "session") {
     return handler;
   }
-  return [this, handler, by_lease = level == "lease"](const ApiCall& paid) {
-    const auto go_on = [this, handler, paid](MainLoop&, bool is_fresh) {
-      if (is_fresh) {
+  return [this, handler, wanted = level == "lease" ? ReadLevel::lease : ReadLevel::linearizable](const ApiCall& paid) {
+    enter(wanted, [this, handler, paid](const Entry& entry) {
+      if (entry) {
         host_.post([handler, paid] { handler(paid); });
       } else {
-        paid.fail(503, "Unavailable", "No leader has confirmed that this server is up to date. Ask another server.");
+        paid.fail(entry.error());
       }
-    };
-    on_loop(paid, [by_lease, go_on](MainLoop& loop) { loop.await_fresh(by_lease, go_on); });
+    });
   };
 }
 
-void ReadGate::on_loop(const ApiCall& call, std::move_only_function<void(MainLoop&)> task) {
-  auto checked = [call, task = std::move(task)](MainLoop& loop) mutable {
-    if (require_complete_tree(loop.replica(), call)) {
-      task(loop);
-    }
-  };
-  if (!host_.post_to_loop(std::move(checked))) {
-    call.fail(no_loop);
+// A loop that takes no task destroys it, so the visitor is shared with the task.
+void ReadGate::enter(ReadLevel level, Visitor visit) {
+  const auto shared = std::make_shared<Visitor>(std::move(visit));
+  if (!host_.post_to_loop([level, shared](MainLoop& loop) { enter_from(loop, level, std::exchange(*shared, {})); })) {
+    (*shared)(std::unexpected(no_loop));
   }
+}
+
+// The tree is checked again after the barrier, because a server can set its data aside while the process keeps running.
+void ReadGate::enter_from(MainLoop& loop, ReadLevel level, Visitor visit) {
+  if (!loop.replica().is_complete()) {
+    visit(std::unexpected(incomplete_tree));
+  } else if (level == ReadLevel::session) {
+    visit(&loop);
+  } else {
+    const auto shared = std::make_shared<Visitor>(std::move(visit));
+    loop.await_fresh(level == ReadLevel::lease, [shared](MainLoop& later, bool is_fresh) {
+      if (is_fresh) {
+        enter_from(later, ReadLevel::session, std::move(*shared));
+      } else {
+        (*shared)(std::unexpected(unconfirmed));
+      }
+    });
+  }
+}
+
+void ReadGate::on_loop(const ApiCall& call, std::move_only_function<void(MainLoop&)> task) {
+  enter(ReadLevel::session, [call, task = std::move(task)](const Entry& entry) mutable {
+    if (entry) {
+      task(**entry);
+    } else {
+      call.fail(entry.error());
+    }
+  });
 }
 
 void ReadGate::in_slices(const ApiCall& call, std::function<bool(MainLoop&, SliceTimer&, const ReadPoint&)> slice) {

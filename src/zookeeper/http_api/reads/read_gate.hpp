@@ -1,7 +1,10 @@
 #pragma once
 
+#include <cstdint>
+#include <expected>
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "zookeeper/http_api/host.hpp"
 #include "zookeeper/http_api/reads/loop_scans.hpp"
@@ -23,14 +26,36 @@ struct ReadPoint {
   bool is_stale = false;
 };
 
-// The one way in which a request reads the tree. It reads this server's own, so that it needs no quorum. A request
-// passes the caps and its read level first, counts in the traffic, and never sees an incomplete tree.
+// How recent the tree must be. Level `session` needs no quorum, and the others wait for a read barrier.
+enum class ReadLevel : std::uint8_t { session, lease, linearizable };
+
+// The one way to this server's tree. Nothing that passes it sees an incomplete tree, or one that is older than
+// its read level allows. A request also passes the caps, and counts in the traffic.
 class ReadGate {
  public:
+  // The main loop, which is not null, or why its tree may not be read. A refusal has the code Unavailable.
+  using Entry = std::expected<MainLoop*, HttpRefusal>;
+  using Visitor = std::move_only_function<void(Entry)>;
+
   explicit ReadGate(Host& host) : host_(host), scans_(host) {}
 
   // Runs `handler` on the HTTP thread once the call may read, or refuses the call.
   void admit(const ApiRoute& route, const ApiCall& call, const Handler& handler);
+
+  // These two serve the server's own questions, which no cap delays. Any thread may call them.
+  // Calls `visit` once, unless the main loop ends first: on the main loop, or at once if there is none.
+  void enter(ReadLevel level, Visitor visit);
+  // Runs `look` on the main loop, and calls `done` on the HTTP thread with a std::expected of its result or the
+  // refusal.
+  template <class Look, class Done>
+  void ask(ReadLevel level, Look look, Done done) {
+    enter(level, [this, look = std::move(look), done = std::move(done)](Entry entry) mutable {
+      auto found = std::move(entry).transform([&look](MainLoop* loop) { return look(*loop); });
+      host_.post([back = std::move(done), result = std::move(found)]() mutable { back(std::move(result)); });
+    });
+  }
+  // Like enter(), for a task that is on the main loop already. `visit` runs there, possibly before this returns.
+  static void enter_from(MainLoop& loop, ReadLevel level, Visitor visit);
 
   // Any thread may call these two. They answer with status 503 if the main loop cannot take the work, or if its tree is
   // incomplete.
