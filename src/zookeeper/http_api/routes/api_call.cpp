@@ -67,10 +67,12 @@ std::int64_t ApiCall::integer(std::string_view name, std::int64_t absent) const 
   return parameter(name).and_then(parse_api_integer).value_or(absent);
 }
 
-std::vector<ApiCall> ApiCall::items() const {
+std::vector<ApiCall> ApiCall::items(std::string_view name) const {
   std::vector<ApiCall> calls;
-  for (const std::vector<net::http::Field>& item : exchange_->arguments.items) {
-    calls.emplace_back(*this).parameters_ = &item;
+  if (const auto list = exchange_->arguments.items.find(name); list != exchange_->arguments.items.end()) {
+    for (const std::vector<net::http::Field>& item : list->second) {
+      calls.emplace_back(*this).parameters_ = &item;
+    }
   }
   return calls;
 }

@@ -45,8 +45,8 @@ class ApiCall {
   // Answers with status 400 and returns nullopt if the parameter is missing or not a valid path.
   [[nodiscard]] std::optional<std::string> path(std::string_view name = "path") const;
 
-  // Returns this call once for each object in its list parameter, with the members of that object as its parameters.
-  [[nodiscard]] std::vector<ApiCall> items() const;
+  // Returns this call once for each object in a list parameter, with the members of that object as its parameters.
+  [[nodiscard]] std::vector<ApiCall> items(std::string_view name = "operations") const;
 
   // See net::http::Responder.
   [[nodiscard]] bool has_hung_up() const;

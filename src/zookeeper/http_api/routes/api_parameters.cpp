@@ -280,6 +280,12 @@ ApiParameter ApiParameter::required() const {
   return changed;
 }
 
+ApiParameter ApiParameter::optional() const {
+  ApiParameter changed = *this;
+  changed.is_required = false;
+  return changed;
+}
+
 ApiParameter ApiParameter::with(std::string_view ApiParameter::* member, std::string_view value) const {
   ApiParameter changed = *this;
   changed.*member = value;
@@ -300,11 +306,11 @@ Result<ApiArguments> read_parameters(const net::http::Request& request, std::spa
   for (GivenParameter& each : *given) {
     for (std::vector<GivenParameter>& item : each.items) {
       auto members = take_fields(item, *std::ranges::find(declared, each.name, &ApiParameter::name)->members,
-                                 fmt::format("{}[{}]", each.name, arguments.items.size()));
+                                 fmt::format("{}[{}]", each.name, arguments.items[each.name].size()));
       if (!members) {
         return std::unexpected(members.error());
       }
-      arguments.items.push_back(std::move(*members));
+      arguments.items[each.name].push_back(std::move(*members));
     }
   }
   return arguments;

@@ -4,6 +4,8 @@
 // dangerous: a delete that ignored dry_run would really delete.
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -29,14 +31,14 @@ struct ApiParameter {
   [[nodiscard]] static ApiParameter id(std::string_view name, std::int64_t min, std::int64_t max,
                                        std::string_view about);
   [[nodiscard]] static ApiParameter flag(std::string_view name, std::string_view about);
-  // A required JSON array of 1 to `items_max` objects with these members, which must be static. A route has at most
-  // one.
+  // A required JSON array of 1 to `items_max` objects with these members, which must be static.
   [[nodiscard]] static ApiParameter list(std::string_view name, const std::vector<ApiParameter>& members,
                                          std::string_view about);
   static constexpr std::size_t items_max = 5000;
 
   // For a text parameter, the handler must reject a missing value itself, as it rejects an invalid path or ACL.
   [[nodiscard]] ApiParameter required() const;
+  [[nodiscard]] ApiParameter optional() const;
   [[nodiscard]] ApiParameter by_default(std::string_view value) const { return with(&ApiParameter::fallback, value); }
   // These two reject combinations in which the route would ignore this parameter. `other` is "NAME" or "NAME=VALUE".
   [[nodiscard]] ApiParameter only_with(std::string_view other) const { return with(&ApiParameter::needed, other); }
@@ -65,7 +67,8 @@ using ApiParameters = std::vector<ApiParameter>;
 
 struct ApiArguments {
   std::vector<net::http::Field> fields = {};
-  std::vector<std::vector<net::http::Field>> items = {};  // The objects of the route's list parameter.
+  // The objects of each list parameter that is given, by its name.
+  std::map<std::string, std::vector<std::vector<net::http::Field>>, std::less<>> items = {};
 };
 
 // Returns the parameters of `request` as text, with defaults for the absent ones. They come from the query of a GET, or
