@@ -310,6 +310,14 @@ zk::Result<std::vector<zk::OpResult>> multi(const Answer& answer) {
   return results;
 }
 
+zk::Result<std::string> planned_multi(const Answer& answer) {
+  if (!has_failed(answer) && wire::Opcode{wire::Reader(answer.body).read_int()} == wire::Opcode::transaction_plan) {
+    return std::string(answer.body);
+  }
+  const zk::Result<std::vector<zk::OpResult>> refused = multi(answer);
+  return refused ? garbled(answer) : std::unexpected(refused.error());
+}
+
 zk::Result<std::vector<zk::Result<zk::ReadResult>>> multi_read(const Answer& answer) {
   const auto entries = entries_of(answer);
   if (!entries) {

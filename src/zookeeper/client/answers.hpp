@@ -34,6 +34,7 @@ zk::Result<zk::ChangePage> changes(const Answer& answer);
 zk::Result<std::vector<std::string>> paths(const Answer& answer);
 zk::Result<std::vector<zk::Identity>> identities(const Answer& answer);
 zk::Result<std::vector<zk::OpResult>> multi(const Answer& answer);
+zk::Result<std::string> planned_multi(const Answer& answer);
 zk::Result<std::vector<zk::Result<zk::ReadResult>>> multi_read(const Answer& answer);
 
 }  // namespace quorate::client::answers

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "zookeeper/client/answers.hpp"
 #include "zookeeper/client/inherited_acl.hpp"
 #include "zookeeper/client/session_core.hpp"
 #include "zookeeper/tree/common/path.hpp"
@@ -268,6 +269,14 @@ void Scope::whole_znode(std::string_view path, zk::Callback<WholeZnode> done) {
 void Scope::guarded_multi(const std::vector<Guard>& guards, const std::vector<zk::Op>& operations,
                           zk::Callback<std::vector<zk::OpResult>> done, const std::vector<bool>& absent) {
   submit(session_->core().operations().multi(operations, guards, {}, absent), std::move(done), {});
+}
+
+void Scope::planned_multi(ByteView plan_element, const std::vector<zk::Op>& operations, const std::vector<bool>& absent,
+                          zk::Callback<std::string> done) {
+  Request request = session_->core().operations().multi(operations, {}, {}, absent).request;
+  request.body.insert(0, plan_element);
+  request.is_extension = true;
+  submit(Operation<std::string>{std::move(request), answers::planned_multi}, std::move(done), {});
 }
 
 void Scope::guarded_set_acl(const Guard& znode, const zk::Acl& acl, zk::Callback<zk::Stat> done) {

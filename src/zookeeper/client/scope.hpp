@@ -125,6 +125,10 @@ class Scope : private Immovable {
   void whole_znode(std::string_view path, zk::Callback<WholeZnode> done);
   void guarded_multi(const std::vector<Guard>& guards, const std::vector<zk::Op>& operations,
                      zk::Callback<std::vector<zk::OpResult>> done, const std::vector<bool>& absent = {});
+  // Sends a multi that begins with `plan_element`, and passes the body of its reply (W-110). A multi that is refused
+  // before it enters the log fails as an ordinary one does, and with unimplemented below its feature level.
+  void planned_multi(ByteView plan_element, const std::vector<zk::Op>& operations, const std::vector<bool>& absent,
+                     zk::Callback<std::string> done);
   // Sets the ACL of the znode with this path, czxid and aversion. Another czxid is no_node (U-206).
   void guarded_set_acl(const Guard& znode, const zk::Acl& acl, zk::Callback<zk::Stat> done);
   // A multi whose creates take their version, ctime and mtime from `stats`, which has one element per create (U-205).

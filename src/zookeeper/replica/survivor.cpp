@@ -43,6 +43,9 @@ tree::Session revoked(tree::Session session) {
     }
   }
   session.owner = NodeId{};
+  session.sequence =
+      0;  // A revoked session repeats no write, and its receipt may hold values that a restore has removed.
+  session.receipt.clear();
   return session;
 }
 

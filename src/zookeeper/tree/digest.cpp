@@ -61,7 +61,9 @@ std::uint64_t session_term(const Session& session) {
   const std::uint64_t id = word(raw(session.id));
   const std::uint64_t password = checksum(ByteView(session.password.data(), session.password.size()), id);
   const std::uint64_t terms = join(session.timeout_ms, static_cast<std::int32_t>(raw(session.owner)));
-  return fold(password ^ salt[3], (id ^ salt[4]) + terms * salt[0] + session.generation * salt[1]);
+  // A session without a numbered write has the term that all releases compute.
+  const std::uint64_t receipt = session.sequence == 0 ? 0 : checksum(session.receipt, id ^ word(session.sequence));
+  return fold(password ^ salt[3], (id ^ salt[4]) + terms * salt[0] + session.generation * salt[1]) + receipt;
 }
 
 std::uint64_t clock_term(Zxid zxid, WallTime time, const Switches& switches) {

@@ -9,6 +9,8 @@
 
 #include "support/base/ensure.hpp"
 #include "support/base/scratch.hpp"
+#include "zookeeper/tree/atomic_changes.hpp"
+#include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/tree/path_prefetch.hpp"
 #include "zookeeper/tree/state.hpp"
 #include "zookeeper/tree/tree.hpp"
@@ -188,6 +190,36 @@ void Tree::multi(const ApplyContext& context, std::span<const Operation> operati
     result.path = {paths.data(), result.path.size()};
     paths.remove_prefix(result.path.size());
   }
+}
+
+AtomicChanges::AtomicChanges(Tree& tree, const ApplyContext& context) : state_(*tree.state_), context_(context) {
+  state_.begin_undo();
+}
+
+AtomicChanges::~AtomicChanges() {
+  if (state_.undoing) {
+    state_.roll_back();
+    if (context_.changes != nullptr) {
+      context_.changes->drop_changes();
+    }
+  }
+}
+
+OperationResult AtomicChanges::apply(const Operation& operation) {
+  return std::visit(RunOne{state_, context_}, operation);
+}
+
+bool AtomicChanges::give_up(std::string_view path) {
+  const Located znode = state_.find(path);
+  if (znode.slot == no_slot || state_.stat_of(znode.slot).ephemeral_owner != raw(context_.session)) {
+    return false;
+  }
+  state_.remove_checked(znode.slot, znode.key, state_.find(parent_of(path)), path, context_);
+  return true;
+}
+
+void AtomicChanges::commit() {
+  state_.commit();
 }
 
 }  // namespace quorate::tree

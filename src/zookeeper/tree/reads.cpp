@@ -276,7 +276,7 @@ constexpr std::size_t session_bytes = sizeof(Session) + 96;
 
 std::size_t Tree::live_bytes() const {
   return state_->znodes.live_bytes() + state_->index.bytes() + state_->acls.live_bytes() +
-         state_->sessions.size() * session_bytes;
+         state_->sessions.size() * session_bytes + state_->sessions.receipt_bytes();
 }
 
 std::size_t Tree::idle_bytes() const {

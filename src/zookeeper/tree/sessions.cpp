@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
 
 #include "support/base/ensure.hpp"
@@ -47,11 +48,23 @@ Status Tree::resume_session(const ApplyContext& /*context*/, SessionId id, const
   return Status::ok;
 }
 
+void Tree::keep_receipt(SessionId id, std::int64_t sequence, std::string receipt) {
+  TreeState& state = *state_;
+  Session* const session = state.sessions.find_mutable(id);
+  ensure(session != nullptr && sequence > 0, "a receipt belongs to a numbered write of a live session");
+  state.before_session_change(id);
+  state.session_digest -= session_term(*session);
+  session->sequence = sequence;
+  state.sessions.set_receipt(*session, std::move(receipt));
+  state.session_digest += session_term(*session);
+}
+
 Status Tree::put_back_session(const Session& wanted) {
   TreeState& state = *state_;
   if (Session* const known = state.sessions.find_mutable(wanted.id)) {
     state.before_session_change(wanted.id);
     state.session_digest -= session_term(*known);
+    state.sessions.set_receipt(*known, wanted.receipt);
     *known = wanted;
   } else if (is_ephemeral_owner(raw(wanted.id)) || (state.switches.has_ff_sessions && is_ttl_owner(raw(wanted.id)))) {
     state.sessions.insert(wanted);

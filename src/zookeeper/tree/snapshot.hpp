@@ -49,6 +49,8 @@ struct SessionImage {
   std::int32_t timeout_ms = 0;
   NodeId owner{};
   std::uint32_t generation = 0;
+  std::int64_t sequence = 0;
+  ByteView receipt{};
 };
 
 // The tree's scalar state at the snapshot's index.

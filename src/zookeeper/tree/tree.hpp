@@ -127,6 +127,8 @@ class Tree {
   // unknown or the password is wrong.
   Status resume_session(const ApplyContext& context, SessionId id, const Password& password, NodeId server,
                         std::int32_t timeout_ms);
+  // Replaces Session::sequence and Session::receipt of a session that exists.
+  void keep_receipt(SessionId id, std::int64_t sequence, std::string receipt);
   // Removes the session and all its ephemerals under one zxid. Returns session_expired for an unknown session. If there
   // are more than `at_once_max` ephemerals, they still disappear at once, but freeing them and reporting them to the
   // history is left to reclaim().
@@ -256,6 +258,7 @@ class Tree {
   Result<void> finish_loading(const Executor& executor = {});
 
  private:
+  friend class AtomicChanges;
   friend class Mirror;
   friend class SnapshotChecker;
 

@@ -423,6 +423,10 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   } else if (const auto* raise = std::get_if<tree::RaiseCounter>(&request)) {
     outcome_.result = tree_.raise_counter(context_, *raise);
   } else if (const auto* multi = std::get_if<wire::MultiRequest>(&request)) {
+    if (!multi->plan.empty()) [[unlikely]] {
+      execute_transaction(*multi, command.request);
+      return tree::Status::ok;
+    }
     for (const tree::Operation& operation : multi->operations) {
       if (const auto* inner = std::get_if<tree::Delete>(&operation)) {
         outcome_.removal_work += removal_work_of(tree_, *inner);
@@ -436,6 +440,17 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
     return tree::Status::unimplemented;
   }
   return outcome_.result.status;
+}
+
+[[gnu::noinline]] void StateMachine::execute_transaction(const wire::MultiRequest& multi, ByteView body) {
+  transaction_ = run_transaction(tree_, context_, multi, body);
+  outcome_.transaction_reply = transaction_.reply;
+  outcome_.results = transaction_.results;
+  outcome_.request = wire::MultiRequest{.operations = transaction_.operations, .opcodes = {}, .plan = multi.plan};
+  // Like a recursive delete, a short request may have read or created much, so it counts against the turn's work.
+  constexpr std::size_t bytes_a_znode = 100;
+  outcome_.removal_work =
+      static_cast<std::int64_t>(transaction_.operations.size() + transaction_.reply.size() / bytes_a_znode);
 }
 
 [[gnu::noinline]] Outcome::Kind StateMachine::create_session(const wire::Command& command) {

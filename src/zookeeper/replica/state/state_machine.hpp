@@ -21,6 +21,7 @@
 #include "zookeeper/replica/common/replica_types.hpp"
 #include "zookeeper/replica/state/lookahead.hpp"
 #include "zookeeper/replica/state/reconfiguration.hpp"
+#include "zookeeper/replica/state/transaction.hpp"
 #include "zookeeper/replica/state/zookeeper_copy.hpp"
 #include "zookeeper/wire/entry/erasure.hpp"
 
@@ -35,7 +36,8 @@ struct Outcome {
     // leader.
     skipped,
     // A client's write succeeded or failed, as `status` says. Unless the session had ended, `request` is the decoded
-    // write, and its result is in `result` (`results` for a multi).
+    // write, and its result is in `result` (`results` for a multi). For a multi with a plan, these two hold the plain
+    // writes that it has made, and `transaction_reply` is the body of its reply.
     write,
     session_created,    // A session was created, and `session` points to it.
     session_id_taken,   // An imported session has the id that this entry would have assigned.
@@ -63,6 +65,7 @@ struct Outcome {
   wire::Request request;
   tree::OperationResult result;
   std::vector<tree::OperationResult> results;
+  ByteView transaction_reply;
   const tree::Session* session = nullptr;
   Reconfiguration change;
 };
@@ -131,6 +134,7 @@ class StateMachine {
   Outcome::Kind execute_request(const wire::Command& command);
   Outcome::Kind begin_reconfig(const wire::Command& command);
   tree::Status execute_write(const wire::Command& command);
+  void execute_transaction(const wire::MultiRequest& multi, ByteView body);
   Outcome::Kind create_session(const wire::Command& command);
   Outcome::Kind resume_session(const wire::Command& command);
   Outcome::Kind expire_session(const wire::Command& command);
@@ -162,6 +166,7 @@ class StateMachine {
   tree::ApplyContext context_;
   std::vector<tree::Identity> identities_;
   wire::DecodeScratch decode_scratch_;
+  TransactionEffects transaction_;
   bool widens_counters_ = false;  // The feature level has reached formats::self_widening_level.
 };
 

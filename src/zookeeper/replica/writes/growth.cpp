@@ -1,9 +1,12 @@
 #include "zookeeper/replica/writes/growth.hpp"
 
 #include <algorithm>
+#include <string_view>
 #include <variant>
 
 #include "support/base/generic/collect.hpp"
+#include "zookeeper/replica/common/acl_inheritance.hpp"
+#include "zookeeper/wire/zookeeper/transaction.hpp"
 
 namespace quorate::replica {
 namespace {
@@ -45,10 +48,27 @@ std::size_t growth(const Other& /*other*/, const tree::Tree& /*tree*/) {
   return 0;
 }
 
+// What a plan adds to its operations: the parents that a put creates, and the values that a receipt keeps.
+std::size_t growth_by_plan(const wire::MultiRequest& multi, const tree::Tree& tree) {
+  const wire::TransactionPlan plan = wire::decode_plan(multi.plan, multi.operations).value_or(wire::TransactionPlan{});
+  std::size_t bytes = 0;
+  for (std::size_t at = 0; at < plan.steps.size(); ++at) {
+    const std::string_view path = std::visit([](const auto& each) { return each.path; }, multi.operations[at]);
+    if (plan.steps[at].kind == wire::StepKind::put && path.starts_with('/')) {
+      const std::string_view missing = path.substr(nearest_existing(tree, path).size());
+      bytes += znode_bytes * static_cast<std::size_t>(std::ranges::count(missing.substr(missing.empty() ? 0 : 1), '/'));
+    } else if (plan.steps[at].kind == wire::StepKind::get && plan.sequence > 0) {
+      bytes += tree.find(path).value_or(tree::ZnodeView{}).data.size();
+    }
+  }
+  return bytes;
+}
+
 std::size_t growth(const wire::MultiRequest& multi, const tree::Tree& tree) {
-  return total_of<std::size_t>(multi.operations, [&tree](const tree::Operation& operation) {
-    return std::visit([&tree](const auto& each) { return growth(each, tree); }, operation);
-  });
+  return (multi.plan.empty() ? 0 : growth_by_plan(multi, tree)) +
+         total_of<std::size_t>(multi.operations, [&tree](const tree::Operation& operation) {
+           return std::visit([&tree](const auto& each) { return growth(each, tree); }, operation);
+         });
 }
 
 bool may_grow(wire::Opcode opcode) {

@@ -144,10 +144,12 @@ void ReplyRouter::post_reply(const Outcome& outcome, const Origin& origin) {
     const wire::ReplyHeader header{.xid = outcome.command.xid, .zxid = outcome.zxid, .status = outcome.status};
     if (outcome.status != tree::Status::ok || closes) {
       wire::encode_header_only(out, header);
-    } else if (outcome.command.opcode == wire::Opcode::multi) {
-      wire::encode_multi_reply(out, header, std::get<wire::MultiRequest>(outcome.request).opcodes, outcome.results);
-    } else {
+    } else if (outcome.command.opcode != wire::Opcode::multi) {
       wire::encode_write_reply(out, header, outcome.command.opcode, outcome.result);
+    } else if (const auto& multi = std::get<wire::MultiRequest>(outcome.request); multi.plan.empty()) {
+      wire::encode_multi_reply(out, header, multi.opcodes, outcome.results);
+    } else {
+      wire::encode_body_reply(out, header, outcome.transaction_reply);
     }
   });
 }

@@ -97,7 +97,9 @@ class Loader {
                           .password = image.password,
                           .timeout_ms = image.timeout_ms,
                           .owner = image.owner,
-                          .generation = image.generation};
+                          .generation = image.generation,
+                          .sequence = image.sequence,
+                          .receipt = std::string(image.receipt)};
     if (!state_.sessions.insert(session)) {
       return corrupt("session " + std::to_string(raw(image.id)) + " is doubled");
     }

@@ -31,7 +31,9 @@ void TreeState::write_session(const Session& session) {
                             .password = session.password,
                             .timeout_ms = session.timeout_ms,
                             .owner = session.owner,
-                            .generation = session.generation});
+                            .generation = session.generation,
+                            .sequence = session.sequence,
+                            .receipt = session.receipt});
   }
 }
 

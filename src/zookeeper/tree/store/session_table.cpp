@@ -47,11 +47,20 @@ bool SessionTable::insert(const Session& session) {
   const auto [position, inserted] = sessions_.emplace(session.id, session);
   if (inserted) {
     by_id_.emplace(raw(session.id), &position->second);
+    receipt_bytes_ += session.receipt.size();
   }
   return inserted;
 }
 
+void SessionTable::set_receipt(Session& session, std::string receipt) {
+  receipt_bytes_ = receipt_bytes_ - session.receipt.size() + receipt.size();
+  session.receipt.swap(receipt);  // An assignment could keep the memory of a large receipt for a small one.
+}
+
 bool SessionTable::erase(SessionId id) {
+  if (const Session* const session = find(id)) {
+    receipt_bytes_ -= session->receipt.size();
+  }
   const std::size_t erased = by_id_.erase(raw(id));
   ensure(sessions_.erase(id) == erased, "both views of the table hold the same sessions");
   return erased == 1;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <string>
 #include <unordered_map>
 
 #include "support/base/ids.hpp"
@@ -21,6 +22,9 @@ struct Session {
   std::int32_t timeout_ms = 0;   // It is negated when the session is revoked.
   NodeId owner{};                // The server that created or last resumed it, or none if an earlier cluster did.
   std::uint32_t generation = 0;  // Incremented by each resume. A write from another generation is not applied.
+  // The highest number that a write of the session has had, or 0, and what is needed to answer its repeats (W-111).
+  std::int64_t sequence = 0;
+  std::string receipt{};
 
   [[nodiscard]] bool is_revoked() const { return timeout_ms < 0; }
   // The time without a sign of life after which the session expires, whether or not it is revoked.
@@ -33,6 +37,7 @@ class SessionTable {
  public:
   [[nodiscard]] const Session* find(SessionId id) const;
   [[nodiscard]] std::size_t size() const { return sessions_.size(); }
+  [[nodiscard]] std::size_t receipt_bytes() const { return receipt_bytes_; }
   void for_each(const std::function<void(const Session&)>& visit) const;  // Ascending by id.
   // Returns the first session with an id above `id`, or nullptr. This lets an iteration be resumed.
   [[nodiscard]] const Session* find_after(SessionId id) const;
@@ -43,11 +48,13 @@ class SessionTable {
 
   bool insert(const Session& session);  // False if the id is taken.
   bool erase(SessionId id);
-  Session* find_mutable(SessionId id);
+  Session* find_mutable(SessionId id);  // Only set_receipt() may change the receipt.
+  void set_receipt(Session& session, std::string receipt);
 
  private:
   std::map<SessionId, Session> sessions_;             // Ordered, for iteration.
   std::unordered_map<std::int64_t, Session*> by_id_;  // For the lookup that every write makes. Never iterated.
+  std::size_t receipt_bytes_ = 0;
 };
 
 }  // namespace quorate::tree

@@ -275,6 +275,20 @@ TEST(snapshot_items, the_others_look_like_this_for_ever) {
             "e0d403"
             "01"
             "02");
+  session.sequence = 5;
+  session.receipt = "abc";
+  const std::string with_receipt = encoded(session);
+  EXPECT_EQ(testing::hex(with_receipt),
+            "07"
+            "6400000000000001"
+            "70707070707070707070707070707070"
+            "e0d403"
+            "01"
+            "02"
+            "0a"
+            "03616263");
+  std::vector<tree::AclEntry> unused;
+  EXPECT_EQ(encoded(decoded(with_receipt, unused)), with_receipt);
 }
 
 tree::ZnodeImage random_znode(Prng& prng, std::string& name, std::string& data) {
@@ -377,7 +391,7 @@ TEST(snapshot_items, every_cut_is_corrupt_and_the_unknown_is_unsupported) {
     ASSERT_FALSE(taken) << length;
     EXPECT_EQ(taken.error().code, ErrorCode::corrupt);
   }
-  EXPECT_EQ(decode_item("\x07xyz", scratch, item).error().code, ErrorCode::unsupported);
+  EXPECT_EQ(decode_item("\x08xyz", scratch, item).error().code, ErrorCode::unsupported);
   std::string flags = bytes;
   flags[1] = '\x41';
   EXPECT_EQ(decode_item(flags, scratch, item).error().code, ErrorCode::unsupported);

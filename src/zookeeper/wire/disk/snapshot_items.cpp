@@ -16,7 +16,15 @@ namespace quorate::wire {
 
 namespace {
 
-enum class Tag : std::uint8_t { state = 1, acl = 2, session = 3, znode = 4, time_correction = 5, access_rule = 6 };
+enum class Tag : std::uint8_t {
+  state = 1,
+  acl = 2,
+  session = 3,
+  znode = 4,
+  time_correction = 5,
+  access_rule = 6,
+  session_with_receipt = 7
+};
 
 constexpr std::uint64_t migration_tag = 2;  // The tags of the snapshot header's extensions.
 constexpr std::uint64_t erasure_tag = 4;
@@ -82,12 +90,16 @@ void pack(Packer& packer, const tree::AclImage& image) {
 }
 
 void pack(Packer& packer, const tree::SessionImage& session) {
-  packer.write_byte(std::to_underlying(Tag::session));
+  packer.write_byte(std::to_underlying(session.sequence == 0 ? Tag::session : Tag::session_with_receipt));
   packer.write_fixed64(static_cast<std::uint64_t>(raw(session.id)));
   packer.write_raw({session.password.data(), session.password.size()});
   packer.write_zigzag(session.timeout_ms);
   packer.write_varint(encoded(session.owner));
   packer.write_varint(session.generation);
+  if (session.sequence != 0) {
+    packer.write_zigzag(session.sequence);
+    packer.write_sized(session.receipt);
+  }
 }
 
 std::uint8_t item_flags_of(const tree::ZnodeImage& znode) {
@@ -166,13 +178,20 @@ tree::AclImage read_acl_item(Unpacker& unpacker, std::vector<tree::AclEntry>& sc
   return image;
 }
 
-tree::SessionImage read_session_item(Unpacker& unpacker) {
+tree::SessionImage read_session_item(Unpacker& unpacker, bool has_receipt) {
   tree::SessionImage session;
   session.id = SessionId{static_cast<std::int64_t>(unpacker.read_fixed64())};
   std::ranges::copy(unpacker.read_raw(session.password.size()), session.password.begin());
   session.timeout_ms = unpacker.read_zigzag32();
   session.owner = NodeId{unpacker.read_varint()};
   session.generation = read_u32(unpacker);
+  if (has_receipt) {
+    session.sequence = unpacker.read_zigzag();
+    session.receipt = unpacker.read_sized();
+    if (session.sequence <= 0) {
+      unpacker.fail();
+    }
+  }
   return session;
 }
 
@@ -229,7 +248,8 @@ Result<std::size_t> decode_item(ByteView bytes, std::vector<tree::AclEntry>& scr
       into = read_acl_item(unpacker, scratch);
       break;
     case Tag::session:
-      into = read_session_item(unpacker);
+    case Tag::session_with_receipt:
+      into = read_session_item(unpacker, Tag{tag} == Tag::session_with_receipt);
       break;
     case Tag::znode:
       into = read_znode(unpacker);

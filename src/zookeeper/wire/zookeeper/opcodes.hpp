@@ -56,6 +56,7 @@ enum class Opcode : std::int32_t {
   change_access = 7006,
   get_access = 7007,
   guarded_set_acl = 7008,
+  transaction_plan = 7009,  // Only as the first element of a multi (W-110).
   create_session = -10,
   close_session = -11,
   error = -1,
@@ -100,7 +101,7 @@ inline constexpr std::string_view wide_counters_fact = "sequenceCounterBits=64";
 inline constexpr std::int32_t wide_counter_mark = INT32_MIN;
 
 // The set of accepted operations. `keeper` adds those of ClickHouse Keeper (spec/keeper-extensions.md). `guarded` adds
-// only Keeper's checkStat inside a multi (U-203), and may be passed only to decode_request().
+// only Keeper's checks (U-203) and a plan (W-110) inside a multi, and may be passed only to decode_request().
 enum class Dialect : std::uint8_t { zookeeper, guarded, keeper };
 
 // The requests that only Keeper's dialect accepts. They include a standalone `check`.

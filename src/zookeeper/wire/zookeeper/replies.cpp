@@ -290,6 +290,10 @@ void encode_string_reply(std::string& out, const ReplyHeader& header, std::strin
   });
 }
 
+void encode_body_reply(std::string& out, const ReplyHeader& header, ByteView body) {
+  encode_reply(out, header, [&](Writer&) { out.append(body); });
+}
+
 void encode_int_reply(std::string& out, const ReplyHeader& header, std::int32_t value) {
   encode_reply(out, header, [value](Writer& writer) { writer.write_int(value); });
 }

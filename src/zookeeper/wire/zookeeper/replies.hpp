@@ -59,6 +59,8 @@ struct ZnodeReply {  // The reply to getZnode (U-202).
 };
 void encode_znode_reply(std::string& out, const ReplyHeader& header, const ZnodeReply& znode);
 void encode_string_reply(std::string& out, const ReplyHeader& header, std::string_view text, bool null_allowed);
+// `body` is already encoded.
+void encode_body_reply(std::string& out, const ReplyHeader& header, ByteView body);
 void encode_int_reply(std::string& out, const ReplyHeader& header, std::int32_t value);
 void encode_who_am_i_reply(std::string& out, const ReplyHeader& header, tree::CredentialsView credentials);
 void encode_sasl_reply(std::string& out, const ReplyHeader& header, ByteView token);

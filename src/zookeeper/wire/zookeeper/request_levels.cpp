@@ -2,6 +2,7 @@
 
 #include "replicated_log/formats/feature_level.hpp"
 #include "zookeeper/wire/zookeeper/requests.hpp"
+#include "zookeeper/wire/zookeeper/transaction.hpp"
 
 namespace quorate::wire {
 
@@ -14,6 +15,9 @@ std::uint32_t level_needed_by(const Request& request) {
     return std::holds_alternative<tree::RaiseCounter>(request)   ? formats::counters_level
            : std::holds_alternative<tree::AccessChange>(request) ? formats::access_level
                                                                  : 0;
+  }
+  if (!multi->plan.empty()) {
+    return transactions_level;
   }
   std::uint32_t level = 0;
   for (const tree::Operation& operation : multi->operations) {

@@ -10,6 +10,7 @@
 #include "zookeeper/wire/zookeeper/access_requests.hpp"
 #include "zookeeper/wire/zookeeper/jute.hpp"
 #include "zookeeper/wire/zookeeper/replies.hpp"
+#include "zookeeper/wire/zookeeper/transaction.hpp"
 
 namespace quorate::wire {
 
@@ -422,6 +423,7 @@ void mend_acl_views(DecodeScratch& scratch) {
   scratch.operations.clear();
   scratch.opcodes.clear();
   scratch.stats.clear();
+  ByteView plan;
   while (true) {
     const MultiHeader header = read_multi_header(reader);
     if (!reader.ok()) {
@@ -429,6 +431,14 @@ void mend_acl_views(DecodeScratch& scratch) {
     }
     if (header.done) {
       break;
+    }
+    if (Opcode{header.type} == Opcode::transaction_plan) [[unlikely]] {
+      const bool is_first = plan.empty() && scratch.operations.empty();
+      plan = reader.read_buffer();
+      if (dialect == Dialect::zookeeper || !is_first || plan.empty()) {
+        return Status::marshalling_error;
+      }
+      continue;
     }
     const bool is_guard = Opcode{header.type} == Opcode::check_stat || Opcode{header.type} == Opcode::check_not_exists;
     const bool is_foreign = is_keeper_opcode(Opcode{header.type}) && dialect != Dialect::keeper &&
@@ -438,8 +448,8 @@ void mend_acl_views(DecodeScratch& scratch) {
     }
   }
   mend_acl_views(scratch);
-  into.emplace<MultiRequest>(scratch.operations, scratch.opcodes);
-  return Status::ok;
+  into.emplace<MultiRequest>(scratch.operations, scratch.opcodes, plan);
+  return plan.empty() || decode_plan(plan, scratch.operations) ? Status::ok : Status::marshalling_error;
 }
 
 Status decode_multi_read(Reader& reader, Dialect dialect, DecodeScratch& scratch, Request& into) {

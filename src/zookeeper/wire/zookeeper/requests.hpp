@@ -71,6 +71,8 @@ struct MultiRequest {
   // The opcode of each operation, which determines the type of its result. Where protocol 3.14 converts an operation
   // (create with flag 4, createTTL without a TTL flag), this is the converted opcode.
   std::span<const Opcode> opcodes;
+  // Empty in an ordinary multi. Otherwise it says what the operations stand for; see transaction.hpp.
+  ByteView plan{};
 };
 enum class ListFilter : std::uint8_t { all = 0, not_ephemeral = 1, ephemeral = 2 };  // KE-301.
 // An element of a multiRead, or one of Keeper's standalone list requests.

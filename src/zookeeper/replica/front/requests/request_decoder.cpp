@@ -9,6 +9,7 @@
 #include "zookeeper/replica/front/connections/frames.hpp"
 #include "zookeeper/tree/acl/scheme_ids.hpp"
 #include "zookeeper/wire/zookeeper/parent_acl.hpp"
+#include "zookeeper/wire/zookeeper/transaction.hpp"
 
 namespace quorate::replica {
 
@@ -48,6 +49,12 @@ tree::Status RequestDecoder::check_limits(const Connection& connection, ByteView
   }
   if (const auto* change = std::get_if<tree::AccessChange>(&request_)) [[unlikely]] {
     return admit_access_change(tree_, connection.credentials(), *change, config_.owners);
+  }
+  if (const auto* multi = std::get_if<wire::MultiRequest>(&request_); multi != nullptr && !multi->plan.empty()) {
+    const std::optional<wire::TransactionPlan> plan = wire::decode_plan(multi->plan, multi->operations);
+    if (!plan || plan->result_bytes_max > wire::result_bytes_limit(config_.frame_bytes_max)) {
+      return tree::Status::bad_arguments;
+    }
   }
   if (body.size() <= harmless_request_bytes && connection.auth.credentials_bytes <= harmless_credentials_bytes) {
     return tree::Status::ok;

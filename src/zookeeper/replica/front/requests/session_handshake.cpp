@@ -174,10 +174,13 @@ void SessionHandshake::submit(Connection& connection, const wire::ConnectRequest
       refuse(connection);
       return;
     }
-    if (tree_.sessions().find(wanted.session)->is_revoked()) {
+    const tree::Session& session = *tree_.sessions().find(wanted.session);
+    if (session.is_revoked()) {
       refuse(connection, CloseReason::revoked);
       return;
     }
+    // A lock's holder counts on the timeout that it has been granted, so only the client may shorten it (W-207).
+    request.timeout_ms = std::max(request.timeout_ms, std::min(wanted.timeout_ms, session.timeout_ms));
     std::ranges::copy(wanted.password, request.password.begin());
   }
   connection.phase = Phase::connecting;
