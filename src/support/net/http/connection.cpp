@@ -204,6 +204,7 @@ void Connection::hand_over(RequestParser& parser) {
     challenges_ = port_.challenges(request);
   }
   signals_->has_progressed = false;
+  signals_->is_post = request.method == "POST";
   enter(Phase::handling, limits_.answer_ms);
   port_.handler(request, owner_.responder_for(*this));
 }
@@ -330,7 +331,8 @@ void Connection::time_out(MonoTime now) {
     output_ += wants_interim_answers_ && output_.empty() ? "HTTP/1.1 102 Processing\r\n\r\n" : "";
     (void)flush();  // Any unsent rest goes out before the response.
   } else if (phase_ == Phase::handling) {
-    refuse(503, "the server had no answer within " + std::to_string(limits_.answer_ms) + " ms");
+    refuse(signals_->unanswered_status(),
+           "the server had no answer within " + std::to_string(limits_.answer_ms) + " ms");
   } else if (phase_ == Phase::handshaking) {
     drop("the TLS handshake took more than " + std::to_string(limits_.request_ms) + " ms");
   } else if (phase_ == Phase::writing) {

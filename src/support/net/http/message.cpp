@@ -128,21 +128,23 @@ void BodySink::send(std::string piece) const {
 }
 
 struct Responder::State {
-  explicit State(Receiver the_receiver) : receiver(std::move(the_receiver)) {}
+  State(Receiver the_receiver, int status) : receiver(std::move(the_receiver)), unanswered_status(status) {}
   State(const State&) = delete;
   State& operator=(const State&) = delete;
   ~State() {
     if (!is_used) {
-      receiver(text_response(503, "The server cannot answer this request now.\n"));
+      receiver(text_response(unanswered_status, "The server cannot answer this request now.\n"));
     }
   }
 
   Receiver receiver;
+  int unanswered_status;
   std::atomic<bool> is_used{false};
 };
 
 Responder::Responder(Receiver receiver, std::shared_ptr<RequestSignals> signals)
-    : state_(std::make_shared<State>(std::move(receiver))), signals_(std::move(signals)) {}
+    : state_(std::make_shared<State>(std::move(receiver), signals ? signals->unanswered_status() : 503)),
+      signals_(std::move(signals)) {}
 
 void Responder::send(Response response) const {
   if (!state_->is_used.exchange(true)) {

@@ -78,14 +78,23 @@ struct Response {
 [[nodiscard]] std::string format_head(const Response& response, std::string_view framing, bool keeps_alive,
                                       WallTime now);
 
+// The status of a request that may or may not have made its change. Clients and proxies repeat a request by themselves
+// after 408, 409, 425, 429 or any status from 500 on, and they take one below 400 for a success.
+inline constexpr int unknown_outcome_status = 424;
+
 // Thread-safe flags that a connection shares with the responders to its requests.
 struct RequestSignals {
   std::atomic<bool> has_hung_up = false;
   std::atomic<bool> has_progressed = false;
+  std::atomic<bool> is_post = false;
+
+  // The status for a request whose handler has given no answer. Only a POST may have changed something.
+  [[nodiscard]] int unanswered_status() const { return is_post ? unknown_outcome_status : 503; }
 };
 
 // Answers one request. It may be copied, kept, and used later from any thread, even after the connection or the service
-// has ended; the first call counts. If the last copy is destroyed without a call, the client gets status 503.
+// has ended; the first call counts. If the last copy is destroyed without a call, the client gets the
+// unanswered_status().
 class Responder {
  public:
   // Called exactly once, on the thread that answers.
