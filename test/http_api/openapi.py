@@ -207,6 +207,13 @@ def transactions_and_locks(api, _):
     api.post("txn", session=mine, operations=operations)
     same(api.send("POST", "txn", {"session": mine, "operations": operations})[1]["failed_operation"], 0, "a repeat")
     key = api.post("lock/acquire", session=mine, path="/lock")["key"]
+    reads = [{"op": "holds", "path": "/lock"}, {"op": "put", "path": "/put", "data": ""},
+             *({"op": name, "path": path} for name in ("get", "stat") for path in ("/own", "/none"))]
+    for _ in range(2):
+        api.post("txn", session=mine, sequence=1, operations=operations, **{"else": reads})
+        failing = {"session": other, "sequence": 1, "operations": operations, "else": reads}
+        same(api.send("POST", "txn", failing)[1]["in_else"], True, "a failure of else")
+    api.post("znode/set", path="/put", data="", create=True)
     same(api.send("POST", "lock/acquire", {"session": other, "path": "/lock", "wait_ms": 1})[0], 409, "a busy lock")
     api.post("lock/release", session=mine, key=key)
     api.post("session/keepalive", session=mine)

@@ -254,7 +254,8 @@ void end_session(Host& host, ClusterLoop& loop, const ApiCall& call) {
       return true;
     }
     if (change.host.now() >= deadline) {
-      change.fail(504, "Timeout", "The cluster has not committed the request in time. The session may still end.");
+      change.fail(unknown_outcome_status, "Timeout",
+                  "The cluster has not committed the request in time. The session may still end.");
       return true;
     }
     // If the client has reconnected meanwhile, the proposal names an old generation and has no effect, so propose
@@ -301,7 +302,8 @@ void transfer_leadership(Host& host, ClusterLoop& loop, const ApiCall& call) {
     }
     const bool is_late = change.host.now() >= deadline;
     if (is_late) {
-      change.fail(504, "Timeout", fmt::format("Server {} did not take over in time.", raw(successor)));
+      change.fail(unknown_outcome_status, "Timeout",
+                  fmt::format("Server {} did not take over in time.", raw(successor)));
     }
     return is_late;
   };
@@ -367,7 +369,8 @@ void propose_correction(replica::Replica& replica, Surveyor& cluster, const Oper
     if (is_done) {
       answer_correction(replica, change, error);
     } else if (is_late) {
-      change.fail(504, "Timeout", "The cluster has not committed the correction in time. Run the command again.");
+      change.fail(unknown_outcome_status, "Timeout",
+                  "The cluster has not committed the correction in time. Run the command again.");
     }
     return is_done || is_late;
   });

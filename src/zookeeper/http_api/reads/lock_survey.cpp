@@ -81,7 +81,8 @@ class LockSurvey::Line final : public TreeWalk {
         continue;
       }
       are_all_shared = are_all_shared && contender.is_shared;
-      contender.holds = lock.contenders.empty() || are_all_shared;
+      // A persistent znode blocks the queue like any contender, but nobody holds the lock through it.
+      contender.holds = znode->stat.ephemeral_owner != 0 && (lock.contenders.empty() || are_all_shared);
       if (may_read(tree, contender.path, znode->acl)) {
         contender.stat = znode->stat;
         contender.identifier = znode->data.substr(0, identifier_bytes_max);

@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "support/net/http/message.hpp"
+
 namespace quorate::http_api {
 
 // The callers that may use a route of the admin port. Every route declares its level.
@@ -20,6 +22,9 @@ struct HttpRefusal {
   std::string_view code;  // A machine-readable code, such as "LoginRequired".
   std::string message;
 };
+
+// Status 503 means that the request has had no effect, so that clients and proxies may repeat it (W-104).
+using net::http::unknown_outcome_status;
 
 inline const HttpRefusal no_loop{503, "Unavailable", "This server is starting, stopping or stalled."};
 inline const HttpRefusal incomplete_tree{

@@ -26,7 +26,7 @@ class Service {
   Host& host_;
   ReadGate gate_{host_};
   FeedWaiters waiters_{host_};
-  Gateway gateway_{host_};
+  Gateway gateway_{gate_};
   Handlers handlers_;
 };
 

@@ -1,34 +1,17 @@
-#include <fmt/format.h>
+#include <expected>
 #include <utility>
 
-#include "support/base/text.hpp"
 #include "zookeeper/http_api/service/service.hpp"
 #include "zookeeper/http_api/sessions/lock_calls.hpp"
 #include "zookeeper/http_api/sessions/removal_call.hpp"
 #include "zookeeper/http_api/sessions/session_calls.hpp"
 #include "zookeeper/http_api/sessions/transaction_call.hpp"
-#include "zookeeper/tree/common/path.hpp"
 
 namespace quorate::http_api {
 
 namespace {
 
-// The functions that read parameters refuse the call and return nullopt if those are wrong.
-
-std::optional<std::string> data_parameter(const ApiCall& call, bool is_required) {
-  const std::optional<std::string_view> text = call.parameter("data");
-  const std::optional<std::string_view> hex = call.parameter("data_hex");
-  if ((text && hex) || (is_required && !text && !hex)) {
-    call.fail(400, "BadArguments", "Give either data or data_hex.");
-    return std::nullopt;
-  }
-  std::optional<std::string> data = hex ? hex_to_bytes(*hex) : std::string(text.value_or(""));
-  if (!data) {
-    call.fail(400, "BadArguments", "data_hex must be an even number of hexadecimal digits.");
-  }
-  return data;
-}
-
+// Refuses the call and returns nullopt if the token is wrong.
 std::optional<SessionToken> session_parameter(const ApiCall& call) {
   const auto token = decode_session_token(call.parameter("session").value_or(""), call.caller());
   if (!token) {
@@ -38,50 +21,6 @@ std::optional<SessionToken> session_parameter(const ApiCall& call) {
   return *token;
 }
 
-zk::CreateOptions create_options_of(const ApiCall& call) {
-  using enum zk::CreateMode;
-  const auto mode = call.parameter("mode");
-  zk::CreateOptions how{.mode = mode == "sequential"             ? persistent_sequential
-                                : mode == "container"            ? container
-                                : mode == "ephemeral"            ? ephemeral
-                                : mode == "ephemeral_sequential" ? ephemeral_sequential
-                                                                 : persistent};
-  how.acl = chosen_acl(call);
-  return how;
-}
-
-std::optional<zk::Op> operation_parameters(const ApiCall& call, std::string_view verb, bool has_session) {
-  const std::optional<std::string> path = call.path();
-  std::optional<std::string> data = data_parameter(call, verb == "set");
-  if (!path || !data) {
-    return std::nullopt;
-  }
-  const auto refuse = [&](std::string_view why) {
-    call.fail(400, "BadArguments", fmt::format("{} {}.", *path, why));
-    return std::nullopt;
-  };
-  const auto version = static_cast<std::int32_t>(call.integer("version", zk::any_version));
-  if (call.parameter("mode").value_or("").starts_with("ephemeral") && !has_session) {
-    return refuse("is to be ephemeral, so the request needs a session from POST session/open");
-  }
-  if (verb == "create") {
-    return zk::Op::create(*path, std::move(*data), create_options_of(call));
-  }
-  if (verb == "set") {
-    return zk::Op::set(*path, std::move(*data), version);
-  }
-  if (call.parameter("data") || call.parameter("data_hex")) {
-    return refuse("has data, which only create and set take. To check a value, pass its version and czxid");
-  }
-  if (verb == "delete" && tree::is_protected(*path)) {
-    return refuse("belongs to the server and cannot be deleted");
-  }
-  if (verb == "absent" && (call.parameter("version") || call.parameter("czxid"))) {
-    return refuse("is to be absent, so it can have no version and no czxid");
-  }
-  return verb != "delete" ? zk::Op::check(*path, version) : zk::Op::remove(*path, version);
-}
-
 // `verb` is empty for a transaction, whose operations name their own.
 void submit_writes(Gateway& gateway, const ApiCall& call, std::string_view verb) {
   const bool has_session = call.parameter("session").has_value();
@@ -89,17 +28,21 @@ void submit_writes(Gateway& gateway, const ApiCall& call, std::string_view verb)
   if (has_session && !token) {
     return;
   }
-  std::vector<TransactionCall::Step> steps;
-  for (const ApiCall& item : verb.empty() ? call.items() : std::vector{call}) {
-    const std::string op(item.parameter("op").value_or(verb));
-    std::optional<zk::Op> operation = operation_parameters(item, op, has_session);
-    if (!operation) {
-      return;
-    }
-    steps.push_back({.verb = op, .operation = std::move(*operation), .czxid = item.integer("czxid", -1)});
+  if (std::expected<Transaction, HttpRefusal> wanted = read_transaction(call, verb)) {
+    gateway.submit(std::make_shared<TransactionCall>(gateway.host(), call, token, std::move(*wanted)));
+  } else {
+    call.fail(wanted.error());
   }
-  const std::string_view name = verb.empty() ? "txn" : verb == "set" ? "setData" : verb;
-  gateway.submit(std::make_shared<TransactionCall>(gateway.host(), call, token, name, std::move(steps)));
+}
+
+void submit_removal(Gateway& gateway, CallTurns& turns, const ApiCall& call) {
+  if (const std::expected<Transaction, HttpRefusal> wanted = read_transaction(call, "delete"); !wanted) {
+    call.fail(wanted.error());
+  } else if (call.parameter("session")) {
+    call.fail(400, "BadArguments", "The delete of a subtree takes many writes, so it cannot be made in a session.");
+  } else {
+    gateway.submit(std::make_shared<RemovalCall>(gateway.host(), call, call.text("path")), turns);
+  }
 }
 
 // A request that finds no slot to wait in may still take a free lock or join the queue. Each of those in progress holds
@@ -129,13 +72,15 @@ void submit_acquire(Gateway& gateway, FeedWaiters& waiters, const FeedWaiters::T
 void add_write_routes(Handlers& routes, Gateway& gateway) {
   routes.emplace("txn", [&gateway](const ApiCall& call) { submit_writes(gateway, call, ""); });
   routes.emplace("znode/create", [&gateway](const ApiCall& call) { submit_writes(gateway, call, "create"); });
-  routes.emplace("znode/set", [&gateway](const ApiCall& call) { submit_writes(gateway, call, "set"); });
+  routes.emplace("znode/set", [&gateway](const ApiCall& call) {
+    submit_writes(gateway, call, call.flag("create") ? "put" : "set");
+  });
   routes.emplace("znode/delete",
                  [&gateway, deletes = std::make_shared<CallTurns>(gateway.host())](const ApiCall& call) {
                    if (call.integer("descendants") == 0) {
                      submit_writes(gateway, call, "delete");
-                   } else if (const std::optional<zk::Op> operation = operation_parameters(call, "delete", false)) {
-                     gateway.submit(std::make_shared<RemovalCall>(gateway.host(), call, operation->path), *deletes);
+                   } else {
+                     submit_removal(gateway, *deletes, call);
                    }
                  });
 }

@@ -26,14 +26,17 @@ void DirectCalls::ask(Key key, Entry& entry) {
                      .caller = call.request().caller(),
                      .lock = std::string(call.exclusive_key()),
                      .names_holder = host_.now() >= call.wait_end()};
-  entry.is_asking = host_.post_to_loop([this, key, asked = std::move(query)](MainLoop& loop) {
-    find_session_status(loop, host_, asked, [this, key](SessionStatus found) {
+  entry.is_asking = true;
+  gate_.enter(ReadLevel::session, [this, key, asked = std::move(query)](const ReadGate::Entry& loop) {
+    const auto report = [this, key](SessionStatus found) {
       host_.post([this, key, status = std::move(found)] { on_status(key, status); });
-    });
+    };
+    if (loop) {
+      find_session_status(**loop, host_, asked, report);
+    } else {
+      report({.state = SessionStatus::State::cut_off});
+    }
   });
-  if (!entry.is_asking) {
-    entry.call->give_up();
-  }
 }
 
 void DirectCalls::on_status(Key key, const SessionStatus& status) {
@@ -104,30 +107,26 @@ void DirectCalls::poll() {
     return;
   }
   poll_ = places;
-  const auto wake = [this, places] {
-    for (const std::shared_ptr<Place>& place : *places) {
-      if (const auto found = entries_.find(place->owner); found != entries_.end() && found->second.place == place) {
-        begin_asking(found->first, found->second);
-      }
-    }
-  };
-  const bool is_posted = host_.post_to_loop([this, places, wake](MainLoop& loop) {
+  const auto keep_those_to_wake = [this, places](MainLoop& loop) {
     const tree::Tree& tree = loop.replica().tree();
-    const bool is_current = loop.replica().is_complete() && !loop.is_stale();
-    std::erase_if(*places, [&, now = host_.now()](const std::shared_ptr<Place>& place) {
+    return std::erase_if(*places, [&, now = host_.now()](const std::shared_ptr<Place>& place) {
       const tree::Session* const session = tree.sessions().find(SessionId{place->owner.first});
-      if (!is_current || session == nullptr || session->is_revoked()) {
+      if (loop.is_stale() || session == nullptr || session->is_revoked()) {
         return false;
       }
       loop.replica().touch(session->id, now);
       return std::exchange(place->checked_at, tree.last_zxid()) == tree.last_zxid() ||
              is_still_waiting(tree, place->key);
     });
-    host_.post(wake);
+  };
+  // If the gate refuses, all of them ask again, and learn why.
+  gate_.ask(ReadLevel::session, keep_those_to_wake, [this, places](const auto& /*still_waiting*/) {
+    for (const std::shared_ptr<Place>& place : *places) {
+      if (const auto found = entries_.find(place->owner); found != entries_.end() && found->second.place == place) {
+        begin_asking(found->first, found->second);
+      }
+    }
   });
-  if (!is_posted) {
-    wake();
-  }
 }
 
 }  // namespace quorate::http_api

@@ -18,7 +18,7 @@ class DirectCalls {
  public:
   using UseLink = std::function<void(const std::shared_ptr<GatewayCall>&)>;
 
-  DirectCalls(Host& host, UseLink use_link) : host_(host), use_link_(std::move(use_link)) {}
+  DirectCalls(ReadGate& gate, UseLink use_link) : gate_(gate), host_(gate.host()), use_link_(std::move(use_link)) {}
 
   // `call` has a token.
   void add(const std::shared_ptr<GatewayCall>& call);
@@ -45,6 +45,7 @@ class DirectCalls {
   void tick();
   void poll();
 
+  ReadGate& gate_;
   Host& host_;
   const UseLink use_link_;
   std::map<Key, Entry> entries_;

@@ -28,6 +28,9 @@ void Gateway::submit(const std::shared_ptr<GatewayCall>& call) {
 }
 
 void Gateway::use_link(const std::shared_ptr<GatewayCall>& call) {
+  if (call->refuse_if_abandoned()) {
+    return;  // A new link would take the session away from the server at which its caller now writes.
+  }
   GatewayLink* const link = link_for(*call);
   if (link == nullptr) {
     call->fail({503, "Busy", "Too many sessions have requests in progress. Try again."});
@@ -66,7 +69,7 @@ GatewayLink* Gateway::link_for(const GatewayCall& call) {
     return nullptr;
   }
   const auto place = links_.emplace(key, nullptr);
-  place->second = std::make_shared<GatewayLink>(host_, call, [this, place](const GatewayLink::Calls& interrupted) {
+  place->second = std::make_shared<GatewayLink>(gate_, call, [this, place](const GatewayLink::Calls& interrupted) {
     for (const auto& each : interrupted) {
       restart(each);
     }

@@ -15,7 +15,7 @@ namespace quorate::http_api {
 // and never blocks. HTTP thread only.
 class Gateway {
  public:
-  explicit Gateway(Host& host) : host_(host) {}
+  explicit Gateway(ReadGate& gate) : gate_(gate), host_(gate.host()) {}
 
   void submit(const std::shared_ptr<GatewayCall>& call);
   // Submits the call when its turn has come.
@@ -29,8 +29,9 @@ class Gateway {
   [[nodiscard]] bool make_room();
   void restart(const std::shared_ptr<GatewayCall>& call);
 
+  ReadGate& gate_;
   Host& host_;
-  DirectCalls direct_{host_, [this](const std::shared_ptr<GatewayCall>& call) { use_link(call); }};
+  DirectCalls direct_{gate_, [this](const std::shared_ptr<GatewayCall>& call) { use_link(call); }};
   // Keyed by the caller and the session. Of the links of a caller's own session, all but one are retired.
   std::multimap<std::string, std::shared_ptr<GatewayLink>> links_;
 };

@@ -22,10 +22,39 @@ void GatewayCall::on_session_ended() {
 }
 
 void GatewayCall::give_up() {
-  fail(is_in_doubt()
+  fail(may_have_changed()
            ? refusal_of({.code = zk::Code::connection_loss, .outcome = zk::Outcome::unknown})
            : HttpRefusal{503, "Unavailable",
                          "This server takes no changes now: it has no quorum, is degraded, or is at a limit."});
+}
+
+bool GatewayCall::refuse_if_abandoned() {
+  if (!request_.has_hung_up() || outlives_caller()) {
+    return false;
+  }
+  fail({503, "Unavailable", "The request was given up, because its caller has closed its side of the connection."});
+  return true;
+}
+
+void GatewayCall::keep_order(client::Scope& scope, std::function<void()> next) {
+  const std::int64_t sequence = request_.integer("sequence");
+  if (sequence == 0) {
+    next();
+    return;
+  }
+  scope.planned_multi(wire::encode_plan_element({.sequence = sequence}), {}, {},
+                      [this, next = std::move(next)](const zk::Result<std::string>& body) {
+                        const zk::Result<wire::TransactionReply> done = planned_reply_in(body);
+                        if (done && done->error) {
+                          fail(out_of_order(done->error->reason));
+                        } else if (done) {
+                          next();
+                        } else if (done.error().code == zk::Code::unimplemented) {
+                          fail(level_is_too_low());
+                        } else {
+                          fail_for(done.error());
+                        }
+                      });
 }
 
 void GatewayCall::fail_for(const zk::Error& error) {
@@ -38,7 +67,12 @@ void GatewayCall::fail_for(const zk::Error& error) {
 
 void GatewayCall::fail(const HttpRefusal& error, JsonWriter json) {
   conclude(false);
-  request_.fail(error.status, error.code, error.message, std::move(json));
+  if (error.status == 503 && may_have_changed()) {
+    request_.fail(unknown_outcome_status, "ConnectionLoss", error.message + " A part of the change may have been made.",
+                  std::move(json));
+  } else {
+    request_.fail(error.status, error.code, error.message, std::move(json));
+  }
 }
 
 void GatewayCall::reply(JsonWriter& json) {
@@ -54,6 +88,11 @@ void GatewayCall::conclude(bool is_success) {
 
 // The caller counts from when it sent the request. That was before the arrival, so no delay can lengthen the lease.
 void GatewayCall::write_lease(JsonWriter& json, std::int64_t session, zk::Duration timeout, MonoTime end) const {
+  // A server with a higher minSessionTimeout may have raised the timeout, and the next link lowers it again (W-207).
+  if (token_ && token_->id != 0 && timeout.count() > token_->timeout_ms) {
+    end = after_us(end, -2000 * (timeout.count() - token_->timeout_ms) / 3);
+    timeout = zk::Duration(token_->timeout_ms);
+  }
   json.field("id", hex_id(session)).field("timeout_ms", timeout.count());
   json.field("lease_ms", std::max<std::int64_t>(0, elapsed_us(arrival_, end) / 1000));
 }

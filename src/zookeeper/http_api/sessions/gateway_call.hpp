@@ -10,6 +10,7 @@
 
 #include "support/base/generic/immovable.hpp"
 #include "zookeeper/http_api/host.hpp"
+#include "zookeeper/http_api/reads/read_gate.hpp"
 #include "zookeeper/http_api/routes/api_call.hpp"
 #include "zookeeper/http_api/sessions/session_status.hpp"
 #include "zookeeper/http_api/sessions/session_token.hpp"
@@ -32,11 +33,15 @@ class GatewayCall : private Immovable {
   virtual ~GatewayCall() = default;
 
   // `session` is connected. Work that begins outside of its callbacks must call `wake` afterwards.
-  virtual void start(client::Session& session, const std::function<void()>& wake) = 0;
+  virtual void start(client::Session& session, ReadGate& gate, const std::function<void()>& wake) = 0;
   // Drops everything that refers to the session.
   virtual void stop() = 0;
   // Whether a new start could make a change for the second time.
   [[nodiscard]] virtual bool is_in_doubt() const { return false; }
+  // Whether a failure now would leave the caller unsure what has changed. It then cannot have status 503.
+  [[nodiscard]] virtual bool may_have_changed() const { return is_in_doubt(); }
+  // Whether the call starts even if its caller has hung up.
+  [[nodiscard]] virtual bool outlives_caller() const { return false; }
   // Two calls of one session with the same key, unless it is empty, must not run together. The later one replaces the
   // earlier one.
   [[nodiscard]] virtual std::string_view exclusive_key() const { return {}; }
@@ -54,6 +59,8 @@ class GatewayCall : private Immovable {
 
   // Answers that the server has not carried the call out, or that the outcome is unknown.
   void give_up();
+  // Refuses the call and returns true if its caller has hung up, and may have gone on at another server (W-105).
+  [[nodiscard]] bool refuse_if_abandoned();
   void fail(const HttpRefusal& error, JsonWriter json = JsonWriter());
   [[nodiscard]] bool is_answered() const { return is_answered_; }
   [[nodiscard]] MonoTime arrival() const { return arrival_; }
@@ -80,6 +87,8 @@ class GatewayCall : private Immovable {
       }
     };
   }
+  // Calls `next` once the parameter `sequence`, if there is one, has been accepted as the session's highest (W-112).
+  void keep_order(client::Scope& scope, std::function<void()> next);
   // Writes the keys of the schema Lease. The session is certain to live until `end`.
   void write_lease(JsonWriter& json, std::int64_t session, zk::Duration timeout, MonoTime end) const;
   [[nodiscard]] Host& host() const { return host_; }

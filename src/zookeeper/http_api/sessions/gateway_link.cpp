@@ -31,13 +31,14 @@ zk::Options link_options(const Settings& settings, const GatewayCall& call) {
 
 }  // namespace
 
-GatewayLink::GatewayLink(Host& host, const GatewayCall& first, OnEnd on_end)
-    : host_(host),
+GatewayLink::GatewayLink(ReadGate& gate, const GatewayCall& first, OnEnd on_end)
+    : gate_(gate),
+      host_(gate.host()),
       caller_(first.request().caller()),
       is_shared_(!first.token()),
       is_owned_(first.owns_session()),
       on_end_(std::move(on_end)),
-      session_(link_options(host.settings(), first), Prng(host.random()), host.now()) {}
+      session_(link_options(host_.settings(), first), Prng(host_.random()), host_.now()) {}
 
 GatewayLink::~GatewayLink() {
   std::ranges::for_each(running_, &GatewayCall::stop);
@@ -146,7 +147,9 @@ bool GatewayLink::advance(MonoTime now) {
   if (session_.is_connected()) {
     has_connected_ = true;
     for (std::shared_ptr<GatewayCall>& call : std::exchange(waiting_, {})) {
-      running_.emplace_back(std::move(call))->start(session_, [this] { wake(); });
+      if (!running_.emplace_back(std::move(call))->refuse_if_abandoned()) {
+        running_.back()->start(session_, gate_, [this] { wake(); });
+      }
     }
     session_.tick(now);
     drop_finished_calls(now);

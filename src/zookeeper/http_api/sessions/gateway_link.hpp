@@ -18,7 +18,7 @@ class GatewayLink : public std::enable_shared_from_this<GatewayLink> {
   // Gets the calls that can safely start again on another link. It may release the link.
   using OnEnd = std::function<void(const Calls& interrupted)>;
 
-  GatewayLink(Host& host, const GatewayCall& first, OnEnd on_end);
+  GatewayLink(ReadGate& gate, const GatewayCall& first, OnEnd on_end);
   ~GatewayLink();
 
   void add(std::shared_ptr<GatewayCall> call);
@@ -41,6 +41,7 @@ class GatewayLink : public std::enable_shared_from_this<GatewayLink> {
   void drop_finished_calls(MonoTime now);
   void end();
 
+  ReadGate& gate_;
   Host& host_;
   const Caller caller_;
   const bool is_shared_;  // The session is the gateway's own, for requests without a token.

@@ -10,12 +10,9 @@
 namespace quorate::http_api {
 namespace {
 
-KnownLogins::DigestMatch find_digest(const replica::Replica& replica, std::string_view id,
-                                     const std::optional<SessionToken>& token) {
+KnownLogins::Match find_digest(const replica::Replica& replica, std::string_view id,
+                               const std::optional<SessionToken>& token) {
   using enum KnownLogins::Match;
-  if (!replica.is_complete()) {  // An incomplete tree's ACLs may still name a replaced password.
-    return std::unexpected(incomplete_tree);
-  }
   const tree::Tree& tree = replica.tree();
   const tree::Identity wanted{.scheme = "digest", .id = id};
   const std::string_view user = tree::public_id(wanted);
@@ -34,26 +31,24 @@ KnownLogins::DigestMatch find_digest(const replica::Replica& replica, std::strin
 
 void KnownLogins::match_digest(const std::string& id, std::string_view token,
                                const std::function<void(DigestMatch)>& done) {
-  // The receiver holds the request, so it travels back to the HTTP thread and is destroyed there.
-  auto look = [this, id, parsed = parse_session_token(token), receiver = done](MainLoop& loop) mutable {
-    host_.post([back = std::move(receiver), match = find_digest(loop.replica(), id, parsed)] { back(match); });
-  };
-  if (!host_.post_to_loop(std::move(look))) {
-    done(std::unexpected(no_loop));
-  }
+  gate_.ask(
+      ReadLevel::session,
+      [id, parsed = parse_session_token(token)](MainLoop& loop) { return find_digest(loop.replica(), id, parsed); },
+      done);
 }
 
 void KnownLogins::recognize(std::string_view token, std::vector<Login> claimed,
                             const std::function<void(std::optional<Login>)>& done) {
   const std::optional<SessionToken> parsed = parse_session_token(token);
-  const auto look = [this, parsed, done, logins = std::move(claimed)](MainLoop& loop) {
-    const tree::Session* const session = session_of(loop.replica().tree(), parsed.value_or(SessionToken()));
-    host_.post(
-        [done, known = session != nullptr ? find(loop.replica(), session->id, logins) : std::nullopt] { done(known); });
-  };
-  if (!parsed || !host_.post_to_loop(look)) {
+  if (!parsed) {
     done(std::nullopt);
+    return;
   }
+  auto look = [this, session_token = *parsed, logins = std::move(claimed)](MainLoop& loop) {
+    const tree::Session* const session = session_of(loop.replica().tree(), session_token);
+    return session != nullptr ? find(loop.replica(), session->id, logins) : std::nullopt;
+  };
+  gate_.ask(ReadLevel::session, std::move(look), [done](const auto& known) { done(known.value_or(std::nullopt)); });
 }
 
 std::optional<KnownLogins::Login> KnownLogins::find(const replica::Replica& replica, SessionId session,

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "zookeeper/http_api/host.hpp"
+#include "zookeeper/http_api/reads/read_gate.hpp"
 
 namespace quorate::http_api {
 
@@ -22,7 +22,7 @@ class KnownLogins {
   using DigestMatch = std::expected<Match, HttpRefusal>;
   static constexpr int failures_max = 10;  // For one session at one server.
 
-  explicit KnownLogins(Host& host) : host_(host) {}
+  explicit KnownLogins(Host& host) : gate_(host) {}
 
   // Finds out whether an ACL or an access rule names the digest identity `id`, which is "user:hash". A login that
   // has been used with a live session is treated as if an ACL named it (W-206).
@@ -37,7 +37,7 @@ class KnownLogins {
   [[nodiscard]] std::optional<Login> find(const replica::Replica& replica, SessionId session,
                                           const std::vector<Login>& claimed);
 
-  Host& host_;
+  ReadGate gate_;
   // Only the main loop uses it. Its keys are live sessions, and a few that have just ended.
   std::map<SessionId, int> failures_;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "support/base/text.hpp"
+#include "zookeeper/replica/common/lock_queue.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
 namespace quorate::http_api {
@@ -79,7 +80,7 @@ void AcquireCall::refuse_as_held(std::string_view holder, const std::string& key
   fail({409, "Locked", fmt::format("{} is held by {}.{}", subject().path, holder, advice)}, kept_place(key));
 }
 
-void AcquireCall::start(client::Session& session, const std::function<void()>& /*wake*/) {
+void AcquireCall::start(client::Session& session, ReadGate& /*gate*/, const std::function<void()>& /*wake*/) {
   scope_ = std::make_unique<client::Scope>(session);
   ticket_ = lasting_ticket(
       session, subject().path,
@@ -87,12 +88,14 @@ void AcquireCall::start(client::Session& session, const std::function<void()>& /
   if (is_queue_long_) {
     ticket_->expect_long_queue();
   }
-  ticket_->adopt([this](const zk::Result<bool>& has_place) {
-    if (has_place) {
-      on_adopted(*has_place);
-    } else {
-      refuse(has_place.error());
-    }
+  keep_order(*scope_, [this] {
+    ticket_->adopt([this](const zk::Result<bool>& has_place) {
+      if (has_place) {
+        on_adopted(*has_place);
+      } else {
+        refuse(has_place.error());
+      }
+    });
   });
 }
 
@@ -177,15 +180,16 @@ void AcquireCall::report_holder() {
     refuse_as_held("another client", key());
     return;
   }
-  const auto answer = [this](const zk::Result<zk::Data>& holder) {
-    refuse_as_held(holder ? holder_text(holder->bytes, holder->stat.ephemeral_owner) : "another client", key());
-  };
-  const auto read_first = [this, answer](const zk::Children& listed) {
-    if (const auto line = client::recipes::parse_line(listed.names); line.empty()) {
-      answer(zk::error(zk::Code::no_node, ""));
-    } else {
-      scope_->get(child_path(subject().path, line.front().name), answer);
+  const auto read_first = [this](const zk::Children& listed) {
+    const auto line = client::recipes::parse_line(listed.names);
+    if (line.empty()) {
+      refuse_as_held("another client", key());
+      return;
     }
+    scope_->get(child_path(subject().path, line.front().name), [this, name = line.front().name](
+                                                                   const zk::Result<zk::Data>& first) {
+      refuse_as_held(first ? holder_text(name, first->bytes, first->stat.ephemeral_owner) : "another client", key());
+    });
   };
   scope_->children(subject().path, on_success(read_first));
 }
@@ -219,25 +223,55 @@ void AcquireCall::refuse(const zk::Error& error) {
   });
 }
 
-void ReleaseCall::start(client::Session& session, const std::function<void()>& /*wake*/) {
+void ReleaseCall::start(client::Session& session, ReadGate& /*gate*/, const std::function<void()>& /*wake*/) {
   scope_ = std::make_unique<client::Scope>(session);
-  look(/*is_current=*/false);
+  keep_order(*scope_, [this] { look(/*is_current=*/false); });
 }
 
 // The session may have taken its place at another server, and this one may not have applied that yet. So a key counts
 // as gone only after a sync (W-302).
 void ReleaseCall::look(bool is_current) {
   ticket_ = lasting_ticket(scope_->session(), tree::parent_of(subject().path), "");
-  ticket_->adopt(on_success([this, is_current](bool has_place) {
-    if (has_place && ticket_->paths().front() == subject().path) {
+  ticket_->adopt([this, is_current](const zk::Result<bool>& has_place) {
+    if (!has_place) {
+      on_error(has_place.error());
+    } else if (*has_place && ticket_->paths().front() == subject().path) {
       has_found_ = true;
-      withdraw_ticket(ticket_, on_success([this] { answer(); }));
+      withdraw_ticket(ticket_,
+                      [this](const zk::Result<void>& removed) { removed ? answer() : on_error(removed.error()); });
     } else if (is_current) {
       answer();
     } else {
       scope_->sync("/", on_success([this] { look(/*is_current=*/true); }));
     }
-  }));
+  });
+}
+
+// A session can always give up its own place, even if its login may no longer read or write there (W-306).
+void ReleaseCall::on_error(const zk::Error& error) {
+  if (error.code != zk::Code::no_auth ||
+      !tree::name_of(subject().path).starts_with(replica::key_prefix_of(SessionId{scope_->session().id()}))) {
+    fail_for(error);
+    return;
+  }
+  const wire::TransactionPlan plan{.result_bytes_max = wire::result_bytes_limit(0),
+                                   .steps = {{.kind = wire::StepKind::release}}};
+  scope_->planned_multi(wire::encode_plan_element(plan), {zk::Op::remove(subject().path)}, {},
+                        [this, error](const zk::Result<std::string>& body) {
+                          const zk::Result<wire::TransactionReply> done = planned_reply_in(body);
+                          if (done) {
+                            has_found_ = !done->results.empty() && done->results.front().stat;
+                            answer();
+                          } else if (done.error().code == zk::Code::unimplemented) {
+                            HttpRefusal refusal = refusal_of(error);
+                            refusal.message +=
+                                fmt::format(" Below feature level {}, close the session to give up its locks.",
+                                            wire::transactions_level);
+                            fail(refusal);
+                          } else {
+                            fail_for(done.error());
+                          }
+                        });
 }
 
 void ReleaseCall::stop() {

@@ -24,8 +24,11 @@ class AcquireCall final : public GatewayCall {
         admission_(std::move(admission)),
         has_slot_(has_slot) {}
 
-  void start(client::Session& session, const std::function<void()>& wake) override;
+  void start(client::Session& session, ReadGate& gate, const std::function<void()>& wake) override;
   void stop() override;
+  [[nodiscard]] bool may_have_changed() const override {
+    return has_joined_ && !has_had_place_ && (!ticket_ || key().empty());
+  }
   [[nodiscard]] std::string_view exclusive_key() const override { return subject().path; }
   [[nodiscard]] bool may_skip_link() const override { return true; }
   [[nodiscard]] Next take_status(const SessionStatus& status) override;
@@ -62,11 +65,13 @@ class ReleaseCall final : public GatewayCall {
  public:
   using GatewayCall::GatewayCall;
 
-  void start(client::Session& session, const std::function<void()>& wake) override;
+  void start(client::Session& session, ReadGate& gate, const std::function<void()>& wake) override;
   void stop() override;
+  [[nodiscard]] bool may_have_changed() const override { return has_found_; }
 
  private:
   void look(bool is_current);
+  void on_error(const zk::Error& error);
   void answer();
 
   std::unique_ptr<client::Scope> scope_;

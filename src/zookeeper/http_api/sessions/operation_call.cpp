@@ -4,9 +4,10 @@
 
 namespace quorate::http_api {
 
-void OperationCall::start(client::Session& session, const std::function<void()>& wake) {
+void OperationCall::start(client::Session& session, ReadGate& gate, const std::function<void()>& wake) {
   subtree::Host& listener = *this;
   context_ = std::make_unique<subtree::Context>(session, listener);
+  gate_ = &gate;
   wake_ = wake;
   lift_deadline();
   run();
@@ -35,16 +36,16 @@ void OperationCall::look(std::function<zk::Result<zk::Acl>(const tree::Tree&)> r
   const auto no_answer = [] { return zk::error(zk::Code::connection_loss, "the server is busy or stopping"); };
   const client::Handle timer = context_->scope().after(
       zk::Duration(call_ms_max), [pending, no_answer] { std::exchange(*pending, {})(no_answer()); });
-  host().post_to_loop(
-      [self = shared_from_this(), read = std::move(read), pending, timer, no_answer](MainLoop& loop) mutable {
-        zk::Result<zk::Acl> found = loop.replica().is_complete() ? read(loop.replica().tree()) : no_answer();
-        client::Scope& scope = self->context_->scope();
-        resume(std::move(self), [&scope, pending, timer, result = std::move(found)] {
-          scope.cancel(timer);
-          if (*pending) {
-            std::exchange(*pending, {})(result);
-          }
-        });
+  gate_->ask(
+      ReadLevel::session, [read = std::move(read)](MainLoop& loop) { return read(loop.replica().tree()); },
+      [self = shared_from_this(), pending, timer, no_answer](std::expected<zk::Result<zk::Acl>, HttpRefusal> found) {
+        resume(self,
+               [&scope = self->context_->scope(), pending, timer, result = std::move(found).value_or(no_answer())] {
+                 scope.cancel(timer);
+                 if (*pending) {
+                   std::exchange(*pending, {})(result);
+                 }
+               });
       });
 }
 

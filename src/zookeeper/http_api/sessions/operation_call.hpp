@@ -20,9 +20,10 @@ class OperationCall : public GatewayCall, public std::enable_shared_from_this<Op
 
   void keep_turn(CallTurns::Turn turn) { turn_ = std::move(turn); }
 
-  void start(client::Session& session, const std::function<void()>& wake) final;
+  void start(client::Session& session, ReadGate& gate, const std::function<void()>& wake) final;
   void stop() final;
   [[nodiscard]] bool is_in_doubt() const final { return context_ != nullptr; }
+  [[nodiscard]] bool may_have_changed() const final { return is_in_doubt() && !request().flag("dry_run"); }
   [[nodiscard]] bool owns_session() const final { return true; }
 
  protected:
@@ -53,6 +54,7 @@ class OperationCall : public GatewayCall, public std::enable_shared_from_this<Op
   void warn(const std::string& message) override;
 
   CallTurns::Turn turn_;
+  ReadGate* gate_ = nullptr;
   std::function<void()> wake_;
   std::unique_ptr<subtree::Context> context_;  // It outlives stop(), because the subclasses' machines refer to it.
   std::vector<std::string> warnings_;

@@ -5,7 +5,7 @@
 
 namespace quorate::http_api {
 
-void LeaseCall::start(client::Session& session, const std::function<void()>& /*wake*/) {
+void LeaseCall::start(client::Session& session, ReadGate& /*gate*/, const std::function<void()>& /*wake*/) {
   scope_.emplace(session).sync("/", on_success([this, &session](const client::Synced& synced) {
                                  JsonWriter json;
                                  if (!request().parameter("session")) {
@@ -33,7 +33,7 @@ GatewayCall::Next LeaseCall::take_status(const SessionStatus& status) {
   return Next::stay;
 }
 
-void CloseCall::start(client::Session& session, const std::function<void()>& /*wake*/) {
+void CloseCall::start(client::Session& session, ReadGate& /*gate*/, const std::function<void()>& /*wake*/) {
   closed_id_ = session.id();
   session.close();
 }

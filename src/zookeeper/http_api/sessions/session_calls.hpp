@@ -11,7 +11,7 @@ class LeaseCall final : public GatewayCall {
  public:
   using GatewayCall::GatewayCall;
 
-  void start(client::Session& session, const std::function<void()>& wake) override;
+  void start(client::Session& session, ReadGate& gate, const std::function<void()>& wake) override;
   void stop() override { scope_.reset(); }
   [[nodiscard]] bool may_skip_link() const override { return request().parameter("session").has_value(); }
   [[nodiscard]] Next take_status(const SessionStatus& status) override;
@@ -25,8 +25,10 @@ class CloseCall final : public GatewayCall {
  public:
   using GatewayCall::GatewayCall;
 
-  void start(client::Session& session, const std::function<void()>& wake) override;
+  void start(client::Session& session, ReadGate& gate, const std::function<void()>& wake) override;
   void stop() override {}
+  [[nodiscard]] bool may_have_changed() const override { return closed_id_ != 0; }
+  [[nodiscard]] bool outlives_caller() const override { return true; }  // No write can follow it.
   void on_session_ended() override;
 
  private:

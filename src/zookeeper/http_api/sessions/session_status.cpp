@@ -9,8 +9,10 @@
 #include "support/base/excerpt.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/client/recipes/common/znode_names.hpp"
+#include "zookeeper/http_api/reads/read_gate.hpp"
 #include "zookeeper/http_api/sessions/write_checks.hpp"
 #include "zookeeper/replica/common/acl_inheritance.hpp"
+#include "zookeeper/replica/common/lock_queue.hpp"
 #include "zookeeper/replica/sessions/session_renewals.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
@@ -18,26 +20,12 @@ namespace quorate::http_api {
 
 namespace {
 
-// Returns the name of a contender that is ahead of `key`, or "" if there is none. The znode just before the key is the
-// same contender's second one (docs/internals/spec/recipes.md, 2.1).
-std::string contender_ahead(const tree::Tree& tree, std::string_view key, bool wants_first) {
-  std::int64_t lowest = wire::sequence_number(key).value_or(0) - 1;
-  std::string ahead;
-  tree.for_each_child_after(tree::parent_of(key), "", [&](const tree::ChildView& child) {
-    if (const std::int64_t number = wire::sequence_number(child.name).value_or(lowest); number < lowest) {
-      lowest = number;
-      ahead = child.name;
-    }
-    return wants_first || ahead.empty();
-  });
-  return ahead;
-}
+using replica::contender_ahead;
 
 // Returns "" if it finds none. The search is bounded, and the recipe on a link then finds what it has missed.
 std::string place_of(const tree::Tree& tree, const SessionQuery& query) {
   constexpr std::size_t looks_max = 2000;
-  const std::string prefix =
-      child_path(query.lock, "q_" + hex_digits(static_cast<std::uint64_t>(query.token.id)) + "_");
+  const std::string prefix = child_path(query.lock, replica::key_prefix_of(SessionId{query.token.id}));
   std::string key;
   tree.for_each_ephemeral(SessionId{query.token.id}, [&, looks = std::size_t{0}](std::string_view path) mutable {
     if (path.starts_with(prefix) && tree::parent_of(path) == query.lock &&
@@ -93,18 +81,28 @@ SessionStatus status_in_queue(const tree::Tree& tree, const SessionQuery& query)
   status.state = SessionStatus::State::waiting;
   if (query.names_holder) {
     const std::optional<tree::ZnodeView> holder = readable(child_path(query.lock, ahead));
-    status.holder = holder ? holder_text(holder->data, holder->stat.ephemeral_owner) : "another client";
+    status.holder = holder ? holder_text(ahead, holder->data, holder->stat.ephemeral_owner) : "another client";
   }
   return status;
 }
 
 // The state of one find_session_status() call, which asks the leader for a renewal and then waits for read barriers.
 struct SessionStatusSearch {
-  void after_barrier(MainLoop& loop, bool is_fresh) {
+  void await_barrier(MainLoop& loop) const {
+    ReadGate::enter_from(loop, ReadLevel::linearizable, [search = *this](const ReadGate::Entry& entry) mutable {
+      if (entry) {
+        search.after_barrier(**entry);
+      } else {
+        search.done({.state = SessionStatus::State::unknown});
+      }
+    });
+  }
+
+  void after_barrier(MainLoop& loop) {
     using enum SessionStatus::State;
     replica::Replica& replica = loop.replica();
     const tree::Session* const session = session_of(replica.tree(), query.token);
-    if (!is_fresh || !replica.is_complete() || (session != nullptr && !round)) {
+    if (session != nullptr && !round) {
       done({.state = unknown});
     } else if (session == nullptr) {
       done({.state = ended});
@@ -115,7 +113,7 @@ struct SessionStatusSearch {
     } else if (replica.renewals().is_confirmed(session->id, *round)) {
       done({.state = renewed, .timeout_ms = session->timeout_ms, .renewed_at = asked_at});
     } else if (--barriers_left > 0) {
-      loop.await_fresh(/*by_lease=*/false, std::bind_front(&SessionStatusSearch::after_barrier, *this));
+      await_barrier(loop);
     } else {
       done({.state = needs_link});
     }
@@ -137,7 +135,7 @@ void find_session_status(MainLoop& loop, const Clock& clock, const SessionQuery&
   replica::Replica& replica = loop.replica();
   const MonoTime now = clock.now();
   const MonoTime too_late = after_ms(replica.node().contact().last_contact(), leaderless_ms_max(query.token));
-  if (!replica.is_complete() || (loop.is_stale() && now >= too_late)) {
+  if (loop.is_stale() && now >= too_late) {
     done({.state = SessionStatus::State::cut_off});
     return;
   }
@@ -146,7 +144,7 @@ void find_session_status(MainLoop& loop, const Clock& clock, const SessionQuery&
     search.round = session->is_revoked() ? replica::SessionRenewals::Round()
                                          : replica.renewals().ask(session->id, query.caller.credentials(), now);
   }
-  loop.await_fresh(/*by_lease=*/false, std::bind_front(&SessionStatusSearch::after_barrier, std::move(search)));
+  search.await_barrier(loop);
 }
 
 bool is_still_waiting(const tree::Tree& tree, const std::string& key) {
@@ -164,7 +162,13 @@ std::int64_t leaderless_ms_max(const SessionToken& token) {
   return std::clamp(token.timeout_ms / 2, 1000, 5000);
 }
 
-std::string holder_text(std::string_view identifier, std::int64_t session) {
+std::string holder_text(std::string_view name, std::string_view identifier, std::int64_t session) {
+  if (session == 0) {
+    return fmt::format(
+        "no session, but its persistent child '{}' ends in a sequence number, and so blocks the queue "
+        "until somebody deletes it",
+        excerpt(name));
+  }
   return fmt::format("'{}' (session {})", excerpt(identifier), hex_id(session));
 }
 

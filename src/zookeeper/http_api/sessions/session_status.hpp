@@ -23,7 +23,7 @@ struct SessionQuery {
 
 struct SessionStatus {
   enum class State : std::uint8_t {
-    cut_off,  // This server has had no leader for too long, or its data is incomplete.
+    cut_off,  // This server has had no leader for too long, or the read gate has refused.
     unknown,  // The leader is changing. Ask again.
     ended,
     needs_link,
@@ -53,7 +53,7 @@ void find_session_status(MainLoop& loop, const Clock& clock, const SessionQuery&
 // How long a call of a session may wait for a leader. A connection is closed after about the same time.
 [[nodiscard]] std::int64_t leaderless_ms_max(const SessionToken& token);
 
-// Names a lock's holder by the data and the owner of its znode.
-[[nodiscard]] std::string holder_text(std::string_view identifier, std::int64_t session);
+// Returns the words that follow "is held by", from the name, the data and the owner of the queue's first znode.
+[[nodiscard]] std::string holder_text(std::string_view name, std::string_view identifier, std::int64_t session);
 
 }  // namespace quorate::http_api

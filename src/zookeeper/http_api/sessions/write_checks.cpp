@@ -1,5 +1,6 @@
 #include "zookeeper/http_api/sessions/write_checks.hpp"
 
+#include <fmt/format.h>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -43,17 +44,51 @@ HttpRefusal refusal_of(const zk::Error& error, subtree::Cause cause) {
     default:
       break;
   }
-  if (error.code == zk::Code::connection_loss || error.code == zk::Code::deadline_exceeded ||
-      error.code == zk::Code::session_expired) {
-    code = "ConnectionLoss";
-    message = error.outcome == zk::Outcome::unknown ? "A change was not confirmed. It may or may not take effect."
-                                                    : "The server did not answer in time.";
+  const bool is_unanswered = error.code == zk::Code::connection_loss || error.code == zk::Code::deadline_exceeded ||
+                             error.code == zk::Code::session_expired;
+  if (error.outcome == zk::Outcome::unknown) {
+    std::tie(status, code) = std::pair(unknown_outcome_status, "ConnectionLoss");
+    message = (is_unanswered ? "" : message + " ") + "A change was not confirmed. It may or may not take effect.";
+  } else if (is_unanswered) {
+    code = "Unavailable";
+    message = "The server did not answer in time.";
   }
   return {.status = status, .code = code, .message = std::move(message)};
 }
 
+HttpRefusal out_of_order(wire::StepFailure::Reason reason) {
+  if (reason == wire::StepFailure::Reason::superseded) {
+    return {409, "Superseded", "The session has made a write with a higher sequence, so this request has no effect."};
+  }
+  return {409, "SequenceReused",
+          "The session has made another write with this sequence, so this request has no effect. Use a higher one."};
+}
+
+HttpRefusal level_is_too_low() {
+  return {
+      409, "Refused",
+      fmt::format("Nothing was changed, because sequence, else, put, get and stat need feature level {}. The cluster "
+                  "reaches it once every server runs this release without a lower maxFeatureLevel.",
+                  wire::transactions_level)};
+}
+
+HttpRefusal ttls_are_off() {
+  return {409, "Refused", "Nothing was changed, because ttl_ms needs extendedTypesEnabled=true on the servers."};
+}
+
+zk::Result<wire::TransactionReply> planned_reply_in(const zk::Result<std::string>& body) {
+  if (!body) {
+    return std::unexpected(body.error());
+  }
+  std::optional<wire::TransactionReply> reply = wire::decode_transaction_reply(*body);
+  if (!reply) {
+    return zk::error(zk::Code::marshalling_error, "the server's reply does not decode", zk::Outcome::unknown);
+  }
+  return std::move(*reply);
+}
+
 zk::Acl chosen_acl(const ApiCall& call) {
-  if (call.parameter("acl") == "parent") {
+  if (call.parameter("acl").value_or("parent") == "parent") {
     return {};
   }
   return {call.parameter("acl") == "open" ? zk::AclEntry{} : zk::AclEntry{.scheme = "auth", .id = ""}};

@@ -6,11 +6,20 @@
 
 #include "zookeeper/http_api/routes/api_call.hpp"
 #include "zookeeper/subtree/context.hpp"
+#include "zookeeper/wire/zookeeper/transaction.hpp"
 
 namespace quorate::http_api {
 
 // Returns the HTTP answer for an error of the client library. `cause` gives details if a subtree operation has failed.
 [[nodiscard]] HttpRefusal refusal_of(const zk::Error& error, subtree::Cause cause = subtree::Cause::other);
+
+// The refusals of a multi with a plan: for its sequence number, for the cluster's feature level, and for its TTL.
+[[nodiscard]] HttpRefusal out_of_order(wire::StepFailure::Reason reason);
+[[nodiscard]] HttpRefusal level_is_too_low();
+[[nodiscard]] HttpRefusal ttls_are_off();
+
+// Decodes the result of Scope::planned_multi(). The reply's views point into `body`.
+[[nodiscard]] zk::Result<wire::TransactionReply> planned_reply_in(const zk::Result<std::string>& body);
 
 // Returns the ACL that the parameter `acl` asks for. An empty result means that the znode inherits its parent's ACL.
 [[nodiscard]] zk::Acl chosen_acl(const ApiCall& call);
