@@ -312,9 +312,9 @@ def turned_off(options):
 
 
 def create_despite_elections(member, path):
-    """The status of a create. One that is refused with 503 may have taken effect, so a repeat may find its znode."""
+    """The status of a create. After 424 it may have taken effect, so a repeat may find its znode."""
     status = root(member).post("znode/create", path=path, data="x")["status"]
-    if status != 503:
+    if status not in (424, 503):
         return status
     waiting.until(lambda: root(member).post("znode/create", path=path, data="x")["status"] in (200, 409), 60,
                   "the create succeeds", every=0.2)

@@ -107,7 +107,7 @@ def call(link, route, login, method="POST", **parameters):
     link.request(method, f"/api/v1/{route}", json.dumps(parameters) if method == "POST" else None, headers)
     response = link.getresponse()
     answer = json.loads(response.read())
-    if response.status in (503, 504) or answer.get("error") == "NoSession":
+    if response.status in (424, 503) or answer.get("error") == "NoSession":
         raise Interrupted(f"{route}: {answer}")
     same(response.status, 200, f"the status of {route} ({answer})")
     return answer
