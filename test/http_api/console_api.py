@@ -331,13 +331,16 @@ def members(options):
             same(create_despite_elections(member, f"/{number}"), 200, "a create")
             same(Api(member).get("znode", path=f"/{number}")["data"], "x", "the own write")
         survivor = cluster.members[2]
-        waiting.until(lambda: not Api(survivor).get("changes", path="/")["stale"], 60, "the feed is current", every=0.1)
+        waiting.until(lambda: Api(survivor).get("changes", path="/").get("stale") is False, 60, "the feed is current",
+                      every=0.1)
         cluster.members[1].kill()
-        waiting.until(lambda: Api(survivor).get("znode", path="/1")["stale"], 60, "reads are marked stale", every=0.1)
-        same(Api(survivor).get("changes", path="/", wait_ms=100)["stale"], True, "the feed is marked stale")
+        waiting.until(lambda: Api(survivor).get("znode", path="/1", read_level="session")["stale"], 60,
+                      "reads are marked stale", every=0.1)
+        same(Api(survivor).get("changes", path="/", wait_ms=100, read_level="session")["stale"], True,
+             "the feed is marked stale")
         refused(root(survivor).post("znode/set", path="/1", data="y", version=0), 503, "Unavailable")
         for route in ("znode", "children", "locks"):
-            refused(Api(survivor).get(route, path="/1", read_level="linearizable"), 503, "Unavailable")
+            refused(Api(survivor).get(route, path="/1"), 503, "Unavailable")
     finally:
         cluster.destroy()
 

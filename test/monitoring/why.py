@@ -29,6 +29,11 @@ def await_record(*members):
     waiting.until(lambda: all(is_recorded(each.data / "incidents") for each in members), 60, "the records are saved")
 
 
+def session_route(client):
+    """These tests also ask during an outage."""
+    return f"session?id={name_of(client)}&read_level=session"
+
+
 class Scene:
     """Three servers behind proxies. The session's client knows only one of them, and never returns."""
 
@@ -53,7 +58,7 @@ class Scene:
         def holds(answer):
             return answer["session"]["state"] == "ended" and not (has_all_reports and answer["unreachable"])
 
-        until(self.witness, f"session?id={name_of(self.client)}", holds, "the session expires")
+        until(self.witness, session_route(self.client), holds, "the session expires")
 
     def await_outage(self, seconds):
         """The live session's answer, once it says that nobody has been served for so long."""
@@ -61,7 +66,7 @@ class Scene:
             found = re.search(r"serve clients for (\d+)\S* s", answer["session"]["reason"])
             return found and int(found[1]) >= seconds
 
-        return until(self.witness, f"session?id={name_of(self.client)}", holds, "the outage lasts")["session"]
+        return until(self.witness, session_route(self.client), holds, "the outage lasts")["session"]
 
     def blames(self, fault, pattern, has_all_reports=False):
         self.await_expiry(has_all_reports)
@@ -86,7 +91,7 @@ def a_lost_quorum(scene):
     check("expired. The cluster had no quorum" in told, told)
     scene.explains_leader("process_ended")
     scene.follower.kill()
-    until(scene.witness, f"session?id={name_of(scene.client)}", lambda answer: len(answer["unreachable"]) == 2,
+    until(scene.witness, session_route(scene.client), lambda answer: len(answer["unreachable"]) == 2,
           "the other records are missing")
     scene.blames("no_quorum", rf"^Server {scene.witness.number} had no quorum for .* cannot tell whether the others")
 

@@ -74,7 +74,7 @@ def under_repair(options, number):
             server.kill()
         waiting.until(lambda: role(damaged) == "read-only", 30, "read-only mode begins after the repair")
         same(waiting.until(lambda: read_only_value(damaged), 30, "it serves"), VALUE, "a read without a leader")
-        same(web.status(damaged.admin_port, "/api/v1/znode?path=/a"), 200, "the status of a read")
+        same(web.status(damaged.admin_port, "/api/v1/znode?path=/a&read_level=session"), 200, "the status of a read")
 
 
 def first_clock_is_ahead(options, command):

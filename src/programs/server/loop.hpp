@@ -27,6 +27,7 @@
 #include "support/net/listener.hpp"
 #include "support/net/poller.hpp"
 #include "zookeeper/http_api/reads/fresh_reads.hpp"
+#include "zookeeper/http_api/reads/tree_follower.hpp"
 #include "zookeeper/replica/members/full_disk_eviction.hpp"
 #include "zookeeper/replica/replica.hpp"
 
@@ -111,6 +112,7 @@ class Loop final : private host::MemberApplication {
   StatusCollector admin_;
   ClusterMonitor cluster_;
   http_api::FreshReads fresh_reads_;
+  http_api::TreeFollower follower_{replica_, storage_.history().sink()};
 
   const bool was_forming_ = replica_.node().is_forming();
   bool needs_seal_;  // ZooKeeper could still start on the files that this server has imported.

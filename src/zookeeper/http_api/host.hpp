@@ -25,6 +25,8 @@
 
 namespace quorate::http_api {
 
+class TreeFollower;
+
 // How long a call may wait for its turn, for its session, or for one reply.
 inline constexpr std::int32_t call_ms_max = 10'000;
 
@@ -41,6 +43,7 @@ class MainLoop {
   [[nodiscard]] virtual bool is_stale() const = 0;
   // Calls `done` on the main loop after a read barrier. See FreshReads::await().
   virtual void await_fresh(bool by_lease, std::function<void(MainLoop&, bool is_fresh)> done) = 0;
+  [[nodiscard]] virtual TreeFollower& follower() = 0;
   [[nodiscard]] virtual replica::CapBudgets& cap_budgets() = 0;
   virtual void count_delay_by_cap() = 0;
   // The sample of the API's reads, which the server reports along with those of its fronts.
@@ -84,7 +87,7 @@ class Host : public Clock {
  public:
   using Task = std::move_only_function<void()>;
   // Each kind of work has an executor of its own, so that a search of a slow journal does not delay an import.
-  enum class Work : std::uint8_t { history, dump };
+  enum class Work : std::uint8_t { history, dump, bodies };
 
   [[nodiscard]] virtual const Settings& settings() const = 0;
   [[nodiscard]] virtual std::uint64_t random() = 0;
@@ -97,6 +100,7 @@ class Host : public Clock {
 
   // Runs `task` on the HTTP thread.
   virtual void post(Task task) = 0;
+  // Only the ReadGate may call this.
   // Drops the task and returns false if no loop runs or it is stalled. The task is also dropped if the loop ends first.
   virtual bool post_to_loop(std::move_only_function<void(MainLoop&)> task) = 0;
 

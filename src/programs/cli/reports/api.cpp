@@ -45,20 +45,14 @@ Result<ApiAnswer> ask_admin(std::string_view command, Result<backup::AdminPort> 
   return ApiAnswer{.text = std::move(text), .json = std::move(parsed)};
 }
 
-}  // namespace
-
 // One member is normally enough, because each can answer for the whole cluster. An error such as NoSession may only
 // mean that the member is partitioned, so the next member is tried after an error too.
-Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOptions& connection,
-                                const ApiRequest& request) {
-  const Result<ClusterTarget> target = backup::find_admin_target(connection);
-  if (!target) {
-    return std::unexpected(target.error());
-  }
+Result<ApiAnswer> ask_in_turn(std::string_view command, const ClusterTarget& target, const ApiRequest& request,
+                              bool& was_unavailable) {
   std::string reasons = "no server answered:";
   std::string common;  // An error that is not about one server, and says more than the list of reasons.
-  for (const std::string& server : backup::named_servers(*target)) {
-    Result<ApiAnswer> answer = ask_admin(command, backup::AdminPort::find(*target, server), request);
+  for (const std::string& server : backup::named_servers(target)) {
+    Result<ApiAnswer> answer = ask_admin(command, backup::AdminPort::find(target, server), request);
     if (answer ? !answer->json.contains("message") : answer.error().code == ErrorCode::invalid) {
       return answer;
     }
@@ -73,10 +67,31 @@ Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOption
     if (request.body && (code == "Timeout" || code == "NoAuth")) {  // Another server would not do better.
       return failure(ErrorCode::refused, why);
     }
+    was_unavailable = was_unavailable || code == "Unavailable";
     common = code == "NoSession" ? why : common;
     reasons += fmt::format("{} {}: {}", reasons.ends_with(':') ? "" : ";", server, why);
   }
   return failure(ErrorCode::refused, common.empty() ? reasons : common);
+}
+
+}  // namespace
+
+// Reports are needed most during an outage, so a read that no server can confirm is repeated without that demand.
+Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOptions& connection,
+                                const ApiRequest& request) {
+  const Result<ClusterTarget> target = backup::find_admin_target(connection);
+  if (!target) {
+    return std::unexpected(target.error());
+  }
+  bool was_unavailable = false;
+  Result<ApiAnswer> answer = ask_in_turn(command, *target, request, was_unavailable);
+  const std::string_view name = std::string_view(request.route).substr(0, request.route.find('?'));
+  if (answer || !was_unavailable || (name != "locks" && name != "session" && name != "sessions")) {
+    return answer;
+  }
+  const ApiRequest local{.route = request.route + (request.route.contains('?') ? "&" : "?") + "read_level=session",
+                         .key = request.key};
+  return ask_in_turn(command, *target, local, was_unavailable);
 }
 
 int print_answer(std::string_view command, const ReportOptions& options, const Result<ApiAnswer>& answer,

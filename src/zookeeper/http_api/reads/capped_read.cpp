@@ -51,9 +51,7 @@ void CappedRead::pay(MainLoop& loop) {
   }
   place_.reset();
   const std::uint64_t sample = loop.traffic().count_read(capped_credentials(call_.caller()), route_.name, path, now);
-  gate_.host().post([self = shared_from_this(), call = caps.empty() && sample == 0
-                                                           ? call_
-                                                           : with_measured_answer(sample)] { self->handler_(call); });
+  gate_.at_read_level(loop, caps.empty() && sample == 0 ? call_ : with_measured_answer(sample), handler_);
 }
 
 void CappedRead::wait(MainLoop& loop, const replica::CapTable& table, MonoTime now) {
@@ -84,11 +82,13 @@ void CappedRead::wait(MainLoop& loop, const replica::CapTable& table, MonoTime n
 
 // The charge is posted before the answer is sent, so it already applies to the caller's next request.
 ApiCall CappedRead::with_measured_answer(std::uint64_t sample) {
-  return call_.with_meter([&host = gate_.host(), paid = accounts_, sample](std::size_t bytes) {
-    host.post_to_loop([&host, accounts = paid, bytes, sample](MainLoop& loop) mutable {
-      loop.traffic().note_reply(sample, bytes);
-      accounts.owe(bytes);
-      accounts.close(loop.cap_budgets(), host.now());
+  return call_.with_meter([&gate = gate_, paid = accounts_, sample](std::size_t bytes) {
+    gate.enter(ReadLevel::session, [&gate, accounts = paid, bytes, sample](const ReadGate::Entry& entry) mutable {
+      if (entry) {
+        (*entry)->traffic().note_reply(sample, bytes);
+        accounts.owe(bytes);
+        accounts.close((*entry)->cap_budgets(), gate.host().now());
+      }
     });
   });
 }

@@ -21,7 +21,7 @@ class CappedRead : public std::enable_shared_from_this<CappedRead> {
   // The use count of `waiting`, less one, is the number of calls that wait.
   CappedRead(ReadGate& gate, const ApiRoute& route, ApiCall call, Handler handler, std::weak_ptr<void> waiting);
 
-  // Runs the handler on the HTTP thread once the call has its tokens, or refuses the call.
+  // Runs the handler on the HTTP thread once the call has its tokens and its read level, or refuses the call.
   void start();
 
  private:

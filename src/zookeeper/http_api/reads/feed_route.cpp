@@ -1,7 +1,5 @@
 // GET changes: the change feed over HTTP.
 
-#include <algorithm>
-#include <fmt/format.h>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -24,7 +22,7 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
         waiters_(waiters),
         call_(std::move(call)),
         request_(std::move(request)),
-        until_(after_ms(gate.host().now(), call_.integer("wait_ms"))),
+        limit_(gate.host().now(), call_),
         place_(std::move(place)) {}
 
   void ask() {
@@ -56,12 +54,9 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
     }
     is_incomplete_ = is_incomplete_ || page.is_incomplete;
     now_ms_ = page.time ? std::optional(page.time->now_ms) : now_ms_;
-    // A server that is cut off has nothing to wait for. It still waits briefly, to let an election finish and to slow
-    // down a client that asks again at once.
-    constexpr std::int64_t stale_wait_ms = 1000;
     const MonoTime now = gate_.host().now();
-    stale_since_ = is_stale ? std::optional(stale_since_.value_or(now)) : std::nullopt;
-    const MonoTime until = stale_since_ ? std::min(until_, after_ms(*stale_since_, stale_wait_ms)) : until_;
+    limit_.note_state(now, is_stale);
+    const MonoTime until = limit_.end();
     if (!page.changes.empty() || page.state == PageState::not_kept || now >= until) {
       answer(page, is_stale);
     } else if (page.state == PageState::more) {
@@ -109,24 +104,16 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
   FeedWaiters& waiters_;
   const ApiCall call_;
   wire::ChangesRequest request_;
-  const MonoTime until_;
+  WaitLimit limit_;
   FeedWaiters::Token place_;
   FeedWaiters::Token turn_;
   std::optional<std::int64_t> now_ms_;  // The cluster's time when a search by time began.
-  std::optional<MonoTime> stale_since_;
   bool is_incomplete_ = false;
 };
 
 void start_changes_call(ReadGate& gate, FeedWaiters& waiters, const ApiCall& call) {
-  const bool waits = call.integer("wait_ms") > 0;
-  FeedWaiters::Token place = waits ? waiters.take_place() : nullptr;
-  if (waits && !place) {
-    call.fail(
-        503, "Busy",
-        fmt::format(
-            "{} requests are waiting for changes or locks already. Ask another server, or leave out wait_ms.{}",
-            gate.host().settings().waiting_max,
-            gate.host().settings().is_short_of_descriptors ? " A server with a higher ulimit -n holds more." : ""));
+  std::optional<FeedWaiters::Token> place = waiters.place_for(call);
+  if (!place) {
     return;
   }
   const zk::Position from{.zxid = call.integer("zxid", -1),
@@ -138,7 +125,7 @@ void start_changes_call(ReadGate& gate, FeedWaiters& waiters, const ApiCall& cal
                                          .from = from.zxid < 0 ? std::nullopt : std::optional(from),
                                          .time_ms = call.integer("time_ms", zk::end_of_history),
                                          .max_bytes = static_cast<std::int32_t>(call.integer("max_bytes"))}};
-  std::make_shared<ChangesCall>(gate, waiters, call, std::move(request), std::move(place))->ask();
+  std::make_shared<ChangesCall>(gate, waiters, call, std::move(request), std::move(*place))->ask();
 }
 
 }  // namespace

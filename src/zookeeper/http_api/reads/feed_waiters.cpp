@@ -1,7 +1,9 @@
 #include "zookeeper/http_api/reads/feed_waiters.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <iterator>
+#include <ranges>
 #include <string_view>
 #include <utility>
 
@@ -24,6 +26,31 @@ bool concerns_sleeper(const std::vector<std::string_view>& changed, const FeedWa
 }
 
 }  // namespace
+
+void WaitLimit::note_state(MonoTime now, bool is_stale) {
+  stale_since_ = is_stale ? std::optional(stale_since_.value_or(now)) : std::nullopt;
+}
+
+// A server that is cut off has nothing to wait for. It still waits briefly, to let an election finish and to slow down
+// a client that asks again at once.
+MonoTime WaitLimit::end() const {
+  constexpr std::int64_t stale_wait_ms = 1000;
+  return stale_since_ ? std::min(until_, after_ms(*stale_since_, stale_wait_ms)) : until_;
+}
+
+std::optional<FeedWaiters::Token> FeedWaiters::place_for(const ApiCall& call) {
+  const bool waits = call.integer("wait_ms") > 0;
+  Token place = waits ? take_place() : nullptr;
+  if (waits && !place) {
+    call.fail(
+        503, "Busy",
+        fmt::format("{} requests are waiting for changes or locks already. Ask another server, or leave out wait_ms.{}",
+                    host_.settings().waiting_max,
+                    host_.settings().is_short_of_descriptors ? " A server with a higher ulimit -n holds more." : ""));
+    return std::nullopt;
+  }
+  return place;
+}
 
 FeedWaiters::Token FeedWaiters::take_place() {
   const auto is_full = [this] { return std::cmp_greater(places_.use_count(), host_.settings().waiting_max); };
@@ -57,8 +84,20 @@ void FeedWaiters::give_turns() {
 }
 
 void FeedWaiters::sleep(Sleeper sleeper) {
+  if (sleeper.has_rung && *sleeper.has_rung) {
+    hear_alarms();
+  }
   sleepers_.push_back(std::move(sleeper));
   keep_ticking();
+}
+
+void FeedWaiters::hear_alarms() {
+  if (!has_unheard_alarms_.exchange(true)) {
+    host_.post([this] {
+      has_unheard_alarms_ = false;
+      wake_if([](const Sleeper& sleeper) { return sleeper.has_rung && *sleeper.has_rung; });
+    });
+  }
 }
 
 void FeedWaiters::keep_ticking() {
@@ -82,12 +121,13 @@ void FeedWaiters::keep_ticking() {
 
 // Runs the shared query as the super user. That is safe, because its result only decides which requests to wake.
 void FeedWaiters::ask_for_all() {
-  if (sleepers_.empty()) {
+  auto of_feed = sleepers_ | std::views::filter([](const Sleeper& sleeper) { return !sleeper.has_rung; });
+  if (of_feed.empty()) {
     return;
   }
-  std::string_view top = sleepers_.front().path;
-  zk::ChangeQuery query{.from = sleepers_.front().from};
-  for (Sleeper& sleeper : sleepers_) {
+  std::string_view top = of_feed.front().path;
+  zk::ChangeQuery query{.from = of_feed.front().from};
+  for (Sleeper& sleeper : of_feed) {
     query.recursive = query.recursive || sleeper.is_recursive || sleeper.path != top;
     query.from = std::min(*query.from, sleeper.from);
     top = history::common_top(top, sleeper.path);
@@ -97,15 +137,17 @@ void FeedWaiters::ask_for_all() {
   asked.logins.push_back({.scheme = "super", .id = ""});
   const Token token = std::make_shared<char>();
   shared_query_ = token;
-  const bool is_posted = host_.post_to_loop([this, token, asked = std::move(asked)](MainLoop& loop) mutable {
-    loop.ask_history(std::move(asked), [this, token](MainLoop::Page page) {
+  gate_.enter(ReadLevel::session, [this, token, asked = std::move(asked)](const ReadGate::Entry& entry) mutable {
+    const auto receive = [this, token](MainLoop::Page page) {
       host_.post(
           [this, token, found = page ? std::optional(std::move(*page)) : std::nullopt] { on_shared_page(found); });
-    });
+    };
+    if (entry) {
+      (*entry)->ask_history(std::move(asked), receive);
+    } else {
+      receive(std::unexpected(tree::Status::operation_timeout));
+    }
   });
-  if (!is_posted) {
-    on_shared_page(std::nullopt);
-  }
 }
 
 // After a failure or a gap in the history, all covered requests are woken to run their own queries.

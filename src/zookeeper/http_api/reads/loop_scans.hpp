@@ -19,7 +19,8 @@ class LoopScans {
   using Slice = std::function<bool(MainLoop& loop, SliceTimer& timer)>;
 
   static constexpr std::int64_t slice_ms = 1;
-  static constexpr std::size_t scans_max = 16;  // The most scans in progress at a time.
+  static constexpr std::size_t scans_max =
+      16;  // The most scans in progress at a time. Others wait for up to call_ms_max.
 
   explicit LoopScans(Host& host) : host_(host) {}
 
@@ -28,6 +29,7 @@ class LoopScans {
 
  private:
   struct Scan;
+  void await_room(const std::shared_ptr<Scan>& scan, MonoTime too_late);
   void proceed(const std::shared_ptr<Scan>& scan);
 
   Host& host_;

@@ -5,6 +5,7 @@
 
 #include "support/base/text.hpp"
 #include "zookeeper/http_api/reads/capped_read.hpp"
+#include "zookeeper/http_api/reads/fresh_reads.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
 namespace quorate::http_api {
@@ -12,6 +13,12 @@ namespace {
 
 const HttpRefusal unconfirmed{503, "Unavailable",
                               "No leader has confirmed that this server is up to date. Ask another server."};
+
+// A route without the parameter does not read the tree, or reads it in a session.
+ReadLevel level_of(const ApiCall& call) {
+  const std::string_view level = call.parameter("read_level").value_or("session");
+  return level == "session" ? ReadLevel::session : level == "lease" ? ReadLevel::lease : ReadLevel::linearizable;
+}
 
 }  // namespace
 
@@ -34,27 +41,38 @@ bool require_complete_tree(const replica::Replica& replica, const ApiCall& call)
 // client's. The cluster routes are never charged, because an operator needs them to see what a cap is doing.
 void ReadGate::admit(const ApiRoute& route, const ApiCall& call, const Handler& handler) {
   const std::string_view path = call.parameter("path").value_or("/");
-  if (!route.takes("path") || !tree::is_valid_path(path) || (route.is_post && !call.flag("dry_run"))) {
-    at_read_level(handler, call)(call);
-    return;
+  if (!route.takes("path") || (route.is_post && !call.flag("dry_run"))) {
+    at_read_level(call, handler);
+  } else if (tree::is_valid_path(path)) {
+    std::make_shared<CappedRead>(*this, route, call, handler, capped_calls_)->start();
+  } else {
+    handler(call);
   }
-  std::make_shared<CappedRead>(*this, route, call, at_read_level(handler, call), capped_calls_)->start();
 }
 
-Handler ReadGate::at_read_level(const Handler& handler, const ApiCall& call) {
-  const std::string_view level = call.parameter("read_level").value_or("session");
-  if (level == "session") {
-    return handler;
+void ReadGate::at_read_level(const ApiCall& call, const Handler& handler) {
+  if (level_of(call) == ReadLevel::session) {
+    handler(call);
+  } else {
+    on_loop(call, [this, call, handler](MainLoop& loop) { at_read_level(loop, call, handler); });
   }
-  return [this, handler, wanted = level == "lease" ? ReadLevel::lease : ReadLevel::linearizable](const ApiCall& paid) {
-    enter(wanted, [this, handler, paid](const Entry& entry) {
-      if (entry) {
-        host_.post([handler, paid] { handler(paid); });
-      } else {
-        paid.fail(entry.error());
-      }
-    });
-  };
+}
+
+// A server that has had no leader for as long as a read would wait refuses at once, so that callers move on.
+void ReadGate::at_read_level(MainLoop& loop, const ApiCall& call, const Handler& handler) {
+  const ReadLevel level = level_of(call);
+  if (level != ReadLevel::session && loop.is_stale() &&
+      host_.now() >= after_ms(loop.replica().node().contact().last_contact(), FreshReads::wait_ms_max)) {
+    call.fail(unconfirmed);
+    return;
+  }
+  enter_from(loop, level, [this, call, handler](const Entry& entry) {
+    if (entry) {
+      host_.post([call, handler] { handler(call); });
+    } else {
+      call.fail(entry.error());
+    }
+  });
 }
 
 // A loop that takes no task destroys it, so the visitor is shared with the task.

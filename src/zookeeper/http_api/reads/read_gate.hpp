@@ -41,6 +41,10 @@ class ReadGate {
 
   // Runs `handler` on the HTTP thread once the call may read, or refuses the call.
   void admit(const ApiRoute& route, const ApiCall& call, const Handler& handler);
+  // The last step of admit(), which waits for the read barrier that the parameter read_level asks for. The first of
+  // these is for the HTTP thread, and the second for the main loop.
+  void at_read_level(const ApiCall& call, const Handler& handler);
+  void at_read_level(MainLoop& loop, const ApiCall& call, const Handler& handler);
 
   // These two serve the server's own questions, which no cap delays. Any thread may call them.
   // Calls `visit` once, unless the main loop ends first: on the main loop, or at once if there is none.
@@ -68,16 +72,13 @@ class ReadGate {
   [[nodiscard]] LoopScans& scans() { return scans_; }
 
  private:
-  // Wraps `handler` so that it waits for the read barrier that the parameter read_level requests.
-  [[nodiscard]] Handler at_read_level(const Handler& handler, const ApiCall& call);
-
   Host& host_;
   LoopScans scans_;
   std::shared_ptr<void> capped_calls_ = std::make_shared<char>();  // Each call that waits for a rate cap holds a copy.
 };
 
-// Returns true if the tree is complete and may be shown. Otherwise it refuses the call. Every task on the main
-// loop must check again, because a server can set its data aside while the process keeps running.
+// Returns true if the tree is complete and may be shown. Otherwise it refuses the call. It is for the routes
+// about the cluster, some of which answer without the tree.
 [[nodiscard]] bool require_complete_tree(const replica::Replica& replica, const ApiCall& call);
 
 // ---- The routes that only read, each group in a file of its own.
@@ -85,7 +86,7 @@ class ReadGate {
 // GET access and access/check.
 void add_access_routes(Handlers& routes, ReadGate& gate);
 // GET znode, children and search.
-void add_znode_reads(Handlers& routes, ReadGate& gate);
+void add_znode_reads(Handlers& routes, ReadGate& gate, FeedWaiters& waiters);
 // GET locks.
 void add_lock_listing(Handlers& routes, ReadGate& gate);
 // GET changes.

@@ -9,7 +9,9 @@
 
 #include "support/base/text.hpp"
 #include "zookeeper/dump/dump_format.hpp"
+#include "zookeeper/history/paths.hpp"
 #include "zookeeper/history/tree_images.hpp"
+#include "zookeeper/http_api/reads/tree_follower.hpp"
 #include "zookeeper/http_api/reads/tree_walk.hpp"
 #include "zookeeper/http_api/routes/znode_json.hpp"
 #include "zookeeper/tree/common/path.hpp"
@@ -20,19 +22,40 @@ namespace {
 // Bounds memory use, because every admin connection may buffer one export that its client does not read.
 constexpr std::size_t export_bytes_max = 8U << 20;
 
-// Copies a subtree out of the tree.
+std::size_t exported_bytes(std::string_view path, const zk::ZnodeImage& image) {
+  std::size_t bytes = path.size() + image.data.size();
+  for (const zk::AclEntry& entry : image.acl) {
+    bytes += sizeof(entry) + entry.id.size();
+  }
+  return bytes;
+}
+
+// Copies a subtree out of the tree. Its last slice copies again what has changed meanwhile, so the result is one state.
 class ExportWalk final : public TreeWalk {
  public:
   ExportWalk(const std::string& root, const Caller& caller) : TreeWalk(root, caller), reader_(caller) {}
 
   // Returns true if there is more to do.
-  bool proceed(const tree::Tree& tree, SliceTimer& timer) {
-    if (found.empty() && (!take(tree, root(), timer) || found.empty())) {
-      return false;
+  bool proceed(MainLoop& loop, SliceTimer& timer) {
+    if (loop.follower().is_behind()) {
+      return true;
     }
-    const bool has_more = advance(tree, timer);
+    const tree::Tree& tree = loop.replica().tree();
+    PastStates& past = loop.follower().past();
+    if (!start_) {
+      start_ = past.pin({.root = root(), .depth = ReadExtent::Depth::subtree, .has_data = true}, tree.last_zxid());
+      if (!take(tree, root(), timer) || found.empty()) {
+        return false;
+      }
+    }
+    if (advance(tree, timer)) {
+      return true;
+    }
     denied = status() == tree::Status::no_auth ? root() : denied;
-    return has_more;
+    is_one_state = is_complete() && !start_->past->is_lost && catch_up(tree, timer);
+    point = ReadPoint::of(loop);
+    past.release(std::move(start_));
+    return false;
   }
 
   [[nodiscard]] bool is_too_large() const {
@@ -42,8 +65,28 @@ class ExportWalk final : public TreeWalk {
   history::Subtree found;
   std::string denied;
   std::string hidden_acl;  // A znode whose password hashes the caller may not see.
+  bool is_one_state = false;
+  ReadPoint point;
 
  private:
+  bool catch_up(const tree::Tree& tree, SliceTimer& timer) {
+    return std::ranges::all_of(std::views::keys(start_->past->versions), [&](const std::string& name) {
+      const std::string path = name.empty() ? root() : child_path(root(), name);
+      if (start_->version_of(name) == nullptr || (root() == "/" && history::is_within(path, "/zookeeper"))) {
+        return true;
+      }
+      if (const auto old = found.extract(path)) {
+        bytes_ -= std::min(bytes_, exported_bytes(path, old.mapped()));
+      }
+      // A new child has raised the sequence counter of its parent.
+      const auto parent = name.empty() ? found.end() : found.find(std::string(tree::parent_of(path)));
+      if (const auto state = parent == found.end() ? std::nullopt : tree.state_of(parent->first)) {
+        parent->second.set_counter(state->counter);
+      }
+      return take(tree, path, timer);
+    });
+  }
+
   Next visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child,
              SliceTimer& timer) override {
     const std::string path = child_path(parent, child.name);
@@ -74,10 +117,7 @@ class ExportWalk final : public TreeWalk {
         !reader_.may(tree, path, view->acl, tree::permission::admin)) {
       hidden_acl = path;
     }
-    std::size_t bytes = path.size() + image.data.size();
-    for (const zk::AclEntry& entry : image.acl) {
-      bytes += sizeof(entry) + entry.id.size();
-    }
+    const std::size_t bytes = exported_bytes(path, image);
     bytes_ += bytes;
     timer.spend(bytes + sizeof(image));
     found.insert_or_assign(path, std::move(image));
@@ -85,6 +125,7 @@ class ExportWalk final : public TreeWalk {
   }
 
   const Caller reader_;
+  PastStates::Pin start_;  // It knows which znodes have changed since the first slice.
   std::size_t bytes_ = 0;
 };
 
@@ -115,7 +156,7 @@ void reply_with_dump(const ApiCall& call, history::Subtree& subtree, const std::
   call.reply(fmt::format("{}\n],\"zxid\":\"{}\",\"stale\":{}}}\n", text, hex_id(raw(point.zxid)), point.is_stale));
 }
 
-void answer_export(const ApiCall& call, ExportWalk& walk, const ReadPoint& point) {
+void answer_export(const ApiCall& call, ExportWalk& walk) {
   const bool with_acls = !call.flag("no_acl");
   const std::string& root = walk.root();
   if (!walk.denied.empty()) {
@@ -125,7 +166,7 @@ void answer_export(const ApiCall& call, ExportWalk& walk, const ReadPoint& point
               "The console takes at most 50,000 znodes and 16 MiB at a time. Use the quorate command for more.");
   } else if (walk.found.empty()) {
     fail_with(call, tree::Status::no_node, root);
-  } else if (!walk.is_complete()) {
+  } else if (!walk.is_one_state) {
     call.fail(409, "Conflict", fmt::format("{} changed too much while it was read. Try again.", root));
   } else if (with_acls && !walk.hidden_acl.empty()) {
     call.fail(
@@ -133,7 +174,7 @@ void answer_export(const ApiCall& call, ExportWalk& walk, const ReadPoint& point
         fmt::format("Reading the whole ACL of {} needs the admin permission. Leave the ACLs out, or use another login.",
                     walk.hidden_acl));
   } else {
-    reply_with_dump(call, walk.found, root, with_acls, point);
+    reply_with_dump(call, walk.found, root, with_acls, walk.point);
   }
 }
 
@@ -146,16 +187,16 @@ void export_subtree(ReadGate& gate, CallTurns& turns, const ApiCall& call) {
       return;
     }
     const auto walk = std::make_shared<ExportWalk>(call.text("path"), call.caller());
-    gate.in_slices(call,
-                   [&host = gate.host(), call, walk, turn](MainLoop& loop, SliceTimer& timer, const ReadPoint& point) {
-                     if (walk->proceed(loop.replica().tree(), timer)) {
-                       return true;
-                     }
-                     host.post([&host, call, walk, turn, point] {
-                       host.execute(Host::Work::dump, [call, walk, turn, point] { answer_export(call, *walk, point); });
-                     });
-                     return false;
-                   });
+    gate.in_slices(
+        call, [&host = gate.host(), call, walk, turn](MainLoop& loop, SliceTimer& timer, const ReadPoint& /*first*/) {
+          if (walk->proceed(loop, timer)) {
+            return true;
+          }
+          host.post([&host, call, walk, turn] {
+            host.execute(Host::Work::dump, [call, walk, turn] { answer_export(call, *walk); });
+          });
+          return false;
+        });
   });
 }
 

@@ -1,7 +1,6 @@
 #include "zookeeper/http_api/reads/walks.hpp"
 
 #include <cstring>
-#include <iterator>
 #include <utility>
 
 #include "support/base/text.hpp"
@@ -16,29 +15,6 @@ bool has_bytes(std::string_view haystack, std::string_view needle) {
 }
 
 }  // namespace
-
-ChildPage::ChildPage(std::string path, Caller caller, std::string after, std::size_t limit)
-    : TreeWalk(std::move(path), std::move(caller)), lower_bound_(std::move(after)), limit_(limit) {}
-
-TreeWalk::Next ChildPage::visit(const tree::Tree& /*tree*/, std::string_view /*parent*/, const tree::ChildView& child,
-                                SliceTimer& /*timer*/) {
-  if ((first_left_out_ && child.name >= *first_left_out_) || child.name <= lower_bound_) {
-    return Next::sibling;
-  }
-  bytes_ += names_.emplace(child.name).second ? child.name.size() : 0;
-  while (names_.size() > limit_ || (bytes_ > listed_bytes_max && names_.size() > 1)) {
-    std::string last = std::move(names_.extract(std::prev(names_.end())).value());
-    bytes_ -= last.size();
-    first_left_out_ = std::move(last);
-  }
-  return Next::sibling;
-}
-
-void ChildPage::forget() {
-  names_.clear();
-  bytes_ = 0;
-  first_left_out_.reset();
-}
 
 TreeSearch::TreeSearch(std::string path, Caller caller, std::string text, bool searches_data, std::size_t limit)
     : TreeWalk(std::move(path), std::move(caller)),

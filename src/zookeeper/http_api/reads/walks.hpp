@@ -1,10 +1,6 @@
 #pragma once
 
-// The tree walks behind the console's Data page: listing a page of children, and searching.
-
 #include <cstddef>
-#include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,27 +9,8 @@
 
 namespace quorate::http_api {
 
-inline constexpr std::size_t listed_bytes_max = 1U << 20;  // The total size of the names or paths in one answer.
-
-// The first children in byte order whose names follow `after`. The tree keeps no such order, so each page reads all
-// names and keeps the smallest; in return a page needs no state on the server, and no change can invalidate `after`.
-class ChildPage final : public TreeWalk {
- public:
-  ChildPage(std::string path, Caller caller, std::string after, std::size_t limit);
-
-  [[nodiscard]] const std::set<std::string, std::less<>>& names() const { return names_; }
-  [[nodiscard]] bool has_more() const { return first_left_out_.has_value(); }
-
- private:
-  Next visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child, SliceTimer& timer) override;
-  void forget() override;
-
-  const std::string lower_bound_;
-  const std::size_t limit_;
-  std::set<std::string, std::less<>> names_;
-  std::size_t bytes_ = 0;
-  std::optional<std::string> first_left_out_;
-};
+inline constexpr std::size_t listed_bytes_max = 1U
+                                                << 20;  // The total size of the names, paths and values in one answer.
 
 // Finds znodes whose name contains a text, ignoring ASCII case, or whose data contains exactly that text.
 class TreeSearch final : public TreeWalk {

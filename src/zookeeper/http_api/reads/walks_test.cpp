@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "zookeeper/http_api/reads/child_page.hpp"
 #include "zookeeper/tree/testing/ticking_tree.hpp"
 
 namespace quorate::http_api {
@@ -41,13 +43,22 @@ class Walks : public tree::TickingTree {
   }
   // The child at which a search of /p has paused, as long as it has not restarted.
   static std::string position_of(const TreeSearch& search) { return fmt::format("/p/{}", 2000 - search.visits()); }
+  const PinnedView& view_of(const std::string& path) {
+    pin = past.pin({.root = path, .depth = ReadExtent::Depth::children}, tree.last_zxid());
+    return view.emplace(*pin, anyone);
+  }
+
+  const Caller anyone{};
+  PastStates past;
+  PastStates::Pin pin;
+  std::optional<PinnedView> view;
 };
 
-TEST_F(Walks, APageIsReadInSlicesAndSorted) {
-  ChildPage page("/p", {}, "1500", 2);
-  EXPECT_GE(finish(page), 10);
-  EXPECT_EQ(std::vector(page.names().begin(), page.names().end()), (std::vector<std::string>{"1501", "1502"}));
-  EXPECT_TRUE(page.has_more() && page.is_complete());
+TEST_F(Walks, AListIsScannedInSlicesAndSorted) {
+  ListScan scan(view_of("/p"), "1500", 2);
+  EXPECT_GE(finish(scan), 10);
+  EXPECT_EQ(std::vector(scan.names().begin(), scan.names().end()), (std::vector<std::string>{"1501", "1502"}));
+  EXPECT_TRUE(scan.first_left_out() && scan.is_complete());
 }
 
 TEST_F(Walks, LongNamesEndAPageWithoutLeavingAGap) {
@@ -55,11 +66,11 @@ TEST_F(Walks, LongNamesEndAPageWithoutLeavingAGap) {
   for (const std::string& name : {std::string(600'000, 'b'), std::string(600'000, 'a'), std::string("c")}) {
     add("/q/" + name);
   }
-  ChildPage page("/q", {}, "", 100);
-  finish(page);
-  ASSERT_EQ(page.names().size(), 1U);
-  EXPECT_EQ(page.names().begin()->front(), 'a');
-  EXPECT_TRUE(page.has_more());
+  ListScan scan(view_of("/q"), "", 100);
+  finish(scan);
+  ASSERT_EQ(scan.names().size(), 1U);
+  EXPECT_EQ(scan.names().begin()->front(), 'a');
+  EXPECT_TRUE(scan.first_left_out());
 }
 
 TEST_F(Walks, NothingIsSkippedWhenThePositionIsCreatedAnew) {
@@ -83,12 +94,12 @@ TEST_F(Walks, AWalkThatAlwaysLosesItsPositionEndsIncomplete) {
 }
 
 TEST_F(Walks, AnAclThatChangesDuringAPauseApplies) {
-  ChildPage page("/p", {}, "", 10);
-  ASSERT_TRUE(slice(page));
+  TreeSearch search("/p", {}, "x", false, 10);
+  ASSERT_TRUE(slice(search));
   const std::vector<tree::AclEntry> closed{{tree::permission::write, {"world", "anyone"}}};
   ASSERT_EQ(tree.set_acl(next(), {.path = "/p", .acl = closed}).status, tree::Status::ok);
-  finish(page);
-  EXPECT_EQ(page.status(), tree::Status::no_auth);
+  finish(search);
+  EXPECT_EQ(search.status(), tree::Status::no_auth);
 }
 
 }  // namespace

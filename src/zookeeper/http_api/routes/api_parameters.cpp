@@ -34,7 +34,7 @@ class BodyReader final : public nlohmann::json::json_sax_t {
   // Returns nullopt if `json` is not a JSON object.
   [[nodiscard]] static std::optional<std::vector<GivenParameter>> read(std::string_view json) {
     BodyReader reader;
-    const bool is_object = nlohmann::json::sax_parse(json, &reader) || reader.has_stopped_;
+    const bool is_object = nlohmann::json::sax_parse(SqueezedJson(json).text, &reader) || reader.has_stopped_;
     return is_object ? std::optional(std::move(reader.members_)) : std::nullopt;
   }
 

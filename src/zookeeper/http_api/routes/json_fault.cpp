@@ -58,6 +58,25 @@ std::string place_after(std::string_view before) {
 
 }  // namespace
 
+SqueezedJson::SqueezedJson(std::string_view json, std::size_t bytes_max) {
+  const auto is_blank = [](char each) { return each == ' ' || each == '\n' || each == '\r' || each == '\t'; };
+  text.reserve(std::min(json.size(), bytes_max));
+  bool is_in_string = false;
+  bool is_escaped = false;
+  while (source_bytes < json.size() && text.size() < bytes_max) {
+    const char each = json[source_bytes++];
+    if (!is_in_string && is_blank(each)) {
+      text += ' ';
+      source_bytes =
+          static_cast<std::size_t>(std::ranges::find_if_not(json.substr(source_bytes), is_blank) - json.begin());
+      continue;
+    }
+    text += each;
+    is_in_string = is_in_string != (each == '"' && !is_escaped);
+    is_escaped = is_in_string && each == '\\' && !is_escaped;
+  }
+}
+
 std::string json_fault(std::string_view body) {
   for (std::size_t at = 0; at < body.size();) {
     const std::size_t bytes = character_bytes(body.substr(at));
@@ -68,11 +87,12 @@ std::string json_fault(std::string_view body) {
     at += bytes;
   }
   SyntaxChecker checker;
-  if (trimmed(body).empty() || nlohmann::json::sax_parse(body, &checker)) {
+  if (const std::string text = SqueezedJson(body).text;
+      trimmed(text).empty() || nlohmann::json::sax_parse(text, &checker)) {
     return "";
   }
-  return fmt::format("The body is not valid JSON at {}: {}.", place_after(body.substr(0, checker.bytes_read - 1)),
-                     checker.reason);
+  const std::size_t good_bytes = SqueezedJson(body, checker.bytes_read - 1).source_bytes;
+  return fmt::format("The body is not valid JSON at {}: {}.", place_after(body.substr(0, good_bytes)), checker.reason);
 }
 
 }  // namespace quorate::http_api

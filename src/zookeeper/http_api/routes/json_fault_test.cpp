@@ -19,6 +19,11 @@ TEST(JsonFault, BrokenJsonGetsItsLineAndColumn) {
   EXPECT_THAT(json_fault(std::string(1'000'000, '[')), HasSubstr("column 1000001"));
 }
 
+TEST(JsonFault, WhiteSpaceIsSqueezedOnlyOutsideOfStrings) {
+  EXPECT_EQ(SqueezedJson("{\r\n\t\"a  \\\"  \\\\\"  :\n\n1}").text, "{ \"a  \\\"  \\\\\" : 1}");
+  EXPECT_THAT(json_fault("{" + std::string(1'000'000, '\n') + "  x"), HasSubstr("line 1000001, column 3:"));
+}
+
 TEST(JsonFault, TheTextOfTheBodyIsNotRepeated) {
   EXPECT_THAT(json_fault("{\"password\": \"top - secret\n\"}"), Not(HasSubstr("secret")));
 }

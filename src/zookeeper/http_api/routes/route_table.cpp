@@ -3,6 +3,16 @@
 #include "zookeeper/http_api/routes/tables.hpp"
 
 namespace quorate::http_api {
+namespace {
+
+// Every read of the tree is linearizable by default, so a new route is too (W-501). The exceptions report what the
+// servers have observed, and must work without a quorum.
+bool has_read_level(const ApiRoute& route) {
+  return !route.is_post && route.access == Access::znodes && route.name != "doctor" && route.name != "traffic" &&
+         route.name != "sessions/ended";
+}
+
+}  // namespace
 
 std::span<const ApiRoute> api_routes() {
   static const tables::ApiRoutes routes = [] {
@@ -10,6 +20,9 @@ std::span<const ApiRoute> api_routes() {
     const auto add = [&all](std::string_view group, const tables::ApiRoutes& table) {
       for (const ApiRoute& route : table) {
         all.emplace_back(route).group = group;
+        if (has_read_level(route) && !route.takes("read_level")) {
+          all.back().parameters.push_back(tables::read_level_parameter());
+        }
       }
     };
     add("Login", tables::login_rows());

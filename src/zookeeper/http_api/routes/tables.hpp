@@ -74,8 +74,8 @@ inline Param czxid_parameter() {
 }
 
 inline Param read_level_parameter() {
-  return Param::choice("read_level", "session linearizable lease",
-                       "How recent the answer must be. At level session it is whatever this server has applied.");
+  return Param::choice("read_level", "linearizable lease session",
+                       "How recent the answer must be. Level session needs no quorum, and can miss writes.");
 }
 
 inline Param new_acl_parameter() {

@@ -4,6 +4,7 @@
 #include <array>
 #include <cctype>
 #include <fmt/format.h>
+#include <utility>
 
 #include "support/base/text.hpp"
 #include "support/base/utf8.hpp"
@@ -32,10 +33,10 @@ int http_status_of(tree::Status status) {
   }
 }
 
-void fail_with(const ApiCall& call, tree::Status status, std::string_view path) {
+void fail_with(const ApiCall& call, tree::Status status, std::string_view path, JsonWriter json) {
   const wire::ErrorInfo* const info = wire::find_error(status);
   call.fail(http_status_of(status), wire::error_name(status),
-            fmt::format("{}: {}.", path, info == nullptr ? "unknown error" : info->meaning));
+            fmt::format("{}: {}.", path, info == nullptr ? "unknown error" : info->meaning), std::move(json));
 }
 
 void write_permissions(JsonWriter& json, std::string_view key, std::int32_t bits) {

@@ -19,8 +19,9 @@ namespace quorate::http_api {
 inline constexpr std::size_t acl_entries_max = 1000;  // The most entries of an ACL that the API shows or takes.
 
 [[nodiscard]] int http_status_of(tree::Status status);
-// Answers with ZooKeeper's name for `status`, which is not ok, and a sentence about `path`.
-void fail_with(const ApiCall& call, tree::Status status, std::string_view path);
+// Answers with ZooKeeper's name for `status`, which is not ok, and a sentence about `path`. `json` may hold further
+// keys.
+void fail_with(const ApiCall& call, tree::Status status, std::string_view path, JsonWriter json = JsonWriter());
 
 // Writes the key "stat", from the tree's Stat or from that of the client library.
 void write_stat(JsonWriter& json, const auto& stat) {

@@ -14,7 +14,7 @@ Service::Service(Host& host, ClusterHost* cluster) : host_(host) {
     call.reply(document);
   });
   add_access_routes(handlers_, gate_);
-  add_znode_reads(handlers_, gate_);
+  add_znode_reads(handlers_, gate_, waiters_);
   add_lock_listing(handlers_, gate_);
   add_feed_route(handlers_, gate_, waiters_);
   add_session_routes(handlers_, gateway_, waiters_);

@@ -25,7 +25,7 @@ class Service {
  private:
   Host& host_;
   ReadGate gate_{host_};
-  FeedWaiters waiters_{host_};
+  FeedWaiters waiters_{gate_};
   Gateway gateway_{host_};
   Handlers handlers_;
 };

@@ -277,6 +277,18 @@ TEST_P(EveryRoute, refuses_a_revoked_login) {  // A-203
   expect_refusal(alice_, arguments, 403, "Revoked");
 }
 
+TEST_P(EveryRoute, reads_a_znode_without_a_quorum_only_at_level_session) {  // W-501
+  EXPECT_TRUE(route().is_post || !names_znode(route()) || route().takes("read_level"));
+  if (!route().takes("read_level")) {
+    return;
+  }
+  Arguments arguments = arguments_for(alice_);
+  host_.has_quorum = false;
+  expect_refusal(alice_, arguments, 503, "Unavailable");
+  arguments.emplace("read_level", "session");
+  EXPECT_EQ(send(route(), alice_, arguments).status, 200);
+}
+
 TEST_P(EveryRoute, waits_for_a_cap_on_its_caller_only_if_it_names_a_znode) {  // S-220, W-204
   const std::int64_t ms = capped_ms(replica::CapScope::identity, "sasl:alice");
   // Opening a session includes a sync, which counts as a request.

@@ -16,6 +16,7 @@
 #include "zookeeper/history/disclosure/disclosure.hpp"
 #include "zookeeper/history/recorder.hpp"
 #include "zookeeper/http_api/host.hpp"
+#include "zookeeper/http_api/reads/tree_follower.hpp"
 #include "zookeeper/replica/testing/harness.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/wire/zookeeper/client/changes.hpp"
@@ -26,10 +27,7 @@ namespace quorate::http_api::testing {
 // step().
 class MemoryHost final : public Host, public MainLoop {
  public:
-  MemoryHost() {
-    server.replica.record_changes(recorder_);
-    server.front.share_cap_budgets(budgets_);
-  }
+  MemoryHost() { server.front.share_cap_budgets(budgets_); }
 
   // Runs what is due and one turn of the server, and lets `step_ms` pass.
   void step() {
@@ -45,6 +43,7 @@ class MemoryHost final : public Host, public MainLoop {
       work_.pop_front();
       is_working_ = false;
     }
+    follower_.tick(now());
     server.advance_ms(step_ms);
   }
   // Drops the tasks. Call it before the http_api::Service is destroyed.
@@ -95,8 +94,9 @@ class MemoryHost final : public Host, public MainLoop {
   [[nodiscard]] replica::Replica& replica() override { return server.replica; }
   [[nodiscard]] bool is_stale() const override { return false; }
   void await_fresh(bool /*by_lease*/, std::function<void(MainLoop&, bool is_fresh)> done) override {
-    post([this, then = std::move(done)] { then(*this, true); });
+    post([this, then = std::move(done)] { then(*this, has_quorum); });
   }
+  [[nodiscard]] TreeFollower& follower() override { return follower_; }
   [[nodiscard]] replica::CapBudgets& cap_budgets() override { return budgets_; }
   void count_delay_by_cap() override {}
   [[nodiscard]] replica::TrafficSample& traffic() override { return traffic_; }
@@ -116,6 +116,7 @@ class MemoryHost final : public Host, public MainLoop {
 
   replica::testing::Server server{{.feature_level = formats::release_feature_level}};
   bool enforces_login = false;
+  bool has_quorum = true;  // Read barriers pass.
   std::int64_t step_ms = 2;
   std::string sent;  // All that the links have sent to the server.
 
@@ -171,6 +172,7 @@ class MemoryHost final : public Host, public MainLoop {
   Settings settings_;
   Prng prng_{1};
   history::Recorder recorder_{{}, server.replica.tree().last_zxid(), server.replica.tree().last_time(), std::nullopt};
+  TreeFollower follower_{server.replica, &recorder_};
   replica::CapBudgets budgets_;
   replica::TrafficSample traffic_;
   std::map<std::uint64_t, Link*> links_;

@@ -58,7 +58,8 @@ net::http::Traffic traffic_of(const net::http::Request& request) {
   if (route == nullptr) {
     return ordinary;
   }
-  if (route->name == "changes" && request.parameter("wait_ms").and_then(http_api::parse_api_integer) > 0) {
+  if (!route->is_post && route->takes("wait_ms") &&
+      request.parameter("wait_ms").and_then(http_api::parse_api_integer) > 0) {
     return long_poll;
   }
   return route->is_data ? data : ordinary;

@@ -1,6 +1,7 @@
 #include "programs/server/admin_port/http/api_host.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <fmt/format.h>
 #include <future>
@@ -37,6 +38,7 @@ class ApiLoop final : public http_api::MainLoop {
     };
     view_.fresh_reads.await(by_lease, std::move(then), view_.now);
   }
+  http_api::TreeFollower& follower() override { return view_.follower; }
   replica::CapBudgets& cap_budgets() override { return view_.admin.cap_budgets(); }
   void count_delay_by_cap() override { view_.admin.count_delay_by_cap(); }
   replica::TrafficSample& traffic() override { return view_.admin.http_traffic(); }
@@ -80,6 +82,38 @@ http_api::Settings api_settings_of(const Config& config, const net::http::Limits
 
 ApiHost::ApiHost(const Config& config, net::http::Service& http, LoopLink& loop, const LoginRules& rules)
     : config_(config), http_(http), loop_(loop), rules_(rules), settings_(api_settings_of(config, http.limits())) {}
+
+void ApiHost::parse(const http_api::ApiRoute* route, const net::http::Request& request,
+                    const net::http::Responder& responder,
+                    std::function<void(const net::http::Request&, const http_api::ApiCall&)> then) {
+  constexpr std::size_t small_bytes_max = 16U << 10;
+  if (request.body.size() <= small_bytes_max) {
+    then(request, http_api::ApiCall(route, request, responder));
+    return;
+  }
+  // A change without any kind of login is refused whatever its body says.
+  const bool is_doomed = route != nullptr && route->is_post && route->access != Access::anyone &&
+                         !request.header("authorization") && request.client_subject.empty();
+  if (is_doomed || unparsed_bytes_ >= http_.limits().held_bytes_max) {
+    net::http::Request blank;
+    blank.peer_host = request.peer_host;
+    const http_api::ApiCall call(route, blank, responder);
+    if (is_doomed) {
+      then(request, call);
+    } else {
+      call.fail(503, "Busy", "Too many large requests are waiting. Try again.");
+    }
+    return;
+  }
+  unparsed_bytes_ += request.body.size();
+  execute(Work::bodies, [this, route, kept = net::http::Request(request), responder, then = std::move(then)]() mutable {
+    http_api::ApiCall call(route, kept, responder);
+    post([this, parsed = std::move(kept), call = std::move(call), then = std::move(then)] {
+      unparsed_bytes_ -= parsed.body.size();
+      then(parsed, call);
+    });
+  });
+}
 
 MonoTime ApiHost::now() const {
   return net::monotonic_now();
@@ -135,7 +169,8 @@ std::unique_ptr<http_api::Connection> ApiHost::connect(const Caller& caller, boo
 void ApiHost::execute(Work work, Task task) {
   std::unique_ptr<Worker>& executor = executors_.at(std::to_underlying(work));
   if (!executor) {
-    executor = std::make_unique<Worker>(work == Work::history ? "api-history" : "api-dump", Worker::Priority::normal);
+    constexpr std::array names{"api-history", "api-dump", "api-bodies"};
+    executor = std::make_unique<Worker>(names.at(std::to_underlying(work)), Worker::Priority::normal);
   }
   executor->post(std::move(task));
 }

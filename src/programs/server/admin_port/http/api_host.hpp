@@ -19,6 +19,11 @@ class ApiHost final : public http_api::Host, public http_api::ClusterHost {
 
   [[nodiscard]] http_api::Service& service() { return service_; }
 
+  // Reads the parameters of a request, and calls `then` on the HTTP thread, possibly before it returns. A large body is
+  // parsed on another thread, so that no shape of it can delay a keep-alive (W-704).
+  void parse(const http_api::ApiRoute* route, const net::http::Request& request, const net::http::Responder& responder,
+             std::function<void(const net::http::Request&, const http_api::ApiCall&)> then);
+
   [[nodiscard]] MonoTime now() const override;
   [[nodiscard]] const http_api::Settings& settings() const override { return settings_; }
   [[nodiscard]] std::uint64_t random() override;
@@ -49,10 +54,11 @@ class ApiHost final : public http_api::Host, public http_api::ClusterHost {
   LoopLink& loop_;
   const LoginRules& rules_;
   const http_api::Settings settings_;
+  std::size_t unparsed_bytes_ = 0;  // HTTP thread only.
   std::mutex log_mutex_;
   net::RateLimiter log_rate_{1'000'000, 100};  // Keeps an application's writes from flooding the server's log.
   http_api::Service service_{*this, this};
-  std::array<std::unique_ptr<Worker>, 2> executors_;  // Declared last, because their tasks use the other members.
+  std::array<std::unique_ptr<Worker>, 3> executors_;  // Declared last, because their tasks use the other members.
 };
 
 [[nodiscard]] http_api::ClusterLoop cluster_loop_of(LoopView& view);

@@ -102,12 +102,10 @@ void identify(AdminRouter& router, const Request& request, const ApiCall& call, 
   }
 }
 
-void dispatch_api_call(AdminRouter& router, const Request& request, const Responder& responder) {
+void dispatch_api_call(AdminRouter& router, const ApiRoute* route, const Request& request, const ApiCall& call) {
   const std::string name = request.path.substr(api_prefix.size());
   const bool is_post = request.method == "POST";
-  const ApiRoute* const route = find_api_route(name, is_post);
   http_api::Service& service = router.api_host().service();
-  const ApiCall call(route, request, responder);
   if (route == nullptr) {
     call.fail(404, "NotFound", "There is no such API route. /api/v1/openapi.json describes all routes.");
   } else if (route->is_post ? !is_post : request.method != "GET" && request.method != "HEAD") {
@@ -134,13 +132,18 @@ void dispatch_api_call(AdminRouter& router, const Request& request, const Respon
   }
 }
 
+void receive_api_call(AdminRouter& router, const Request& request, const Responder& responder) {
+  const ApiRoute* const route = find_api_route(request.path.substr(api_prefix.size()), request.method == "POST");
+  router.api_host().parse(route, request, responder, std::bind_front(dispatch_api_call, std::ref(router), route));
+}
+
 }  // namespace
 
 void add_console(AdminRouter& router) {
   for (const char* path : {"/", "/assets/*"}) {
     router.add_open("GET", path, std::bind_front(serve_console_page, std::ref(router)));
   }
-  router.add_open("*", fmt::format("{}*", api_prefix), std::bind_front(dispatch_api_call, std::ref(router)));
+  router.add_open("*", fmt::format("{}*", api_prefix), std::bind_front(receive_api_call, std::ref(router)));
   const http_api::Handlers& handlers = router.api_host().service().handlers();
   for (const ApiRoute& route : http_api::api_routes()) {
     ensure(handlers.contains(route.name) || route.name == "login" || route.name == "logout",

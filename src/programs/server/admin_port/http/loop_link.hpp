@@ -21,6 +21,7 @@
 #include "support/net/tls/context.hpp"
 #include "zookeeper/admin/probes.hpp"
 #include "zookeeper/http_api/reads/fresh_reads.hpp"
+#include "zookeeper/http_api/reads/tree_follower.hpp"
 #include "zookeeper/http_api/routes/caller.hpp"
 #include "zookeeper/replica/replica.hpp"
 
@@ -58,6 +59,7 @@ struct LoopView {
   Inbox& inbox;
   const MonoTime& now;
   http_api::FreshReads& fresh_reads;
+  http_api::TreeFollower& follower;
   // Serves a connection as if the client port had accepted it. Returns false if a connection limit is reached.
   std::function<bool(NewClient&&)> admit_client = {};
 };
