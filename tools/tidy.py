@@ -50,6 +50,12 @@ IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"zookeeper/clien
 # The HTTP API is pure, but uses some modules that are not. These are their parts that it may include.
 IMPURE_OF_API = re.compile(r'#include (<quorate/client\.hpp>|"zookeeper/client/(runtime|io/|public/|load/)|"support/net/(?!(transfer|http/message)\.hpp)'
                            r'|"zookeeper/migrate/(?!live/)|"zookeeper/recovery/(?!(diagnosis/(advice|next_step)|report_text)\.hpp))')
+# The ways from the HTTP API to the main loop and its tree, and the files that may take each. Those of cluster/ also answer
+# while the tree is incomplete, so they check that themselves.
+WAYS_TO_THE_TREE = (
+    (re.compile(r"(\.|->)\s*(post_to_loop|await_fresh)\("), ("reads/read_gate.cpp", "reads/loop_scans.cpp")),
+    (re.compile(r"(\.|->)\s*(post_to_cluster|scans)\("), ("cluster/cluster_routes.cpp", "cluster/doctor_route.cpp")),
+)
 SHELLS = ("src/zookeeper/client/runtime.hpp",)
 INCLUDE = re.compile(r'^#include "([^"]+)"')
 PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/[\w/]+\.hpp)>")
@@ -273,6 +279,9 @@ def check_source(path, relative, outline, allowed, pure, report):
             report(relative, number, f"clock, chance, thread, file or socket in the pure room {room}")
         if room == "http_api" and not test and IMPURE_OF_API.match(line):
             report(relative, number, "http_api takes its clock, sockets and threads from zookeeper/http_api/host.hpp")
+        if room == "http_api" and not test:
+            if any(way.search(code) and not str(relative).endswith(gates) for way, gates in WAYS_TO_THE_TREE):
+                report(relative, number, "http_api reaches the main loop and the tree only through ReadGate")
         if str(relative.parent) in pure and not test and not str(relative).startswith(SHELLS):
             if IMPURE.search(line if line.startswith("#") else code) or IMPURE_OF_CLIENT.match(line):
                 report(relative, number, f"clock, chance, thread, file, socket or hash order in {relative.parent}")
