@@ -6,12 +6,12 @@ set(address_sample gateway history top console_api console_cluster monitoring tl
 set(address_tests ${address_sample}
   commands everyday command_input connecting subtrees undo wrappers backups backup_restore doctor why migration import_files up rescue
   admin_http console_subtrees logins certificate_rules peer_security peer_kerberos history_faults journal live_migration live_layouts client applications
-  reconfig feed_waiters rotation access grants)
+  reconfig feed_waiters mirrors rotation access grants)
 set(race_sample session_soak gateway leader_dies)  # `./check races` runs these, and `./check threads` all of the next list.
 set(thread_sample ${race_sample} client golden_loops console_api console_cluster sasl history)
 set(thread_tests ${thread_sample}
   commands wrappers backup_restore admin_http console_subtrees logins monitoring caps top tls peer_security peer_kerberos links
-  history_faults journal live_migration live_layouts applications reconfig names feed_waiters rotation access)
+  history_faults journal live_migration live_layouts applications reconfig names feed_waiters mirrors rotation access)
 string(REGEX MATCH "^[a-z]+" sanitizer "${QUORATE_SANITIZE} ")
 
 function(quorate_process_test name label)
@@ -141,6 +141,8 @@ quorate_process_test(admin_http admin_http)
 quorate_process_test(console_api console_api)
 quorate_process_test(openapi openapi)
 quorate_process_test(feed_waiters feed_waiters)
+quorate_process_test(fresh_reads fresh_reads)
+quorate_process_test(mirrors mirrors)
 quorate_process_test(logins logins)
 quorate_process_test(strangers strangers)
 quorate_process_test(console_cluster console_cluster)

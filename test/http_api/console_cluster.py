@@ -214,7 +214,7 @@ def without_quorum(cluster, options):
     leader.kill()
     answer = until(survivor, "cluster", lambda each: each["state"] == "no_quorum" and not each["leader"], "no quorum")
     same(sorted(each["status"] for each in answer["members"]), ["down", "down", "up"], "the members")
-    for route in ("sessions", "sessions/ended", "traffic"):
+    for route in ("sessions?read_level=session", "sessions/ended", "traffic"):
         same(len(call(survivor, route)[1]["unreachable"]), 2, route)
     same(call(survivor, "leader/transfer", web.SUPER, {"server": survivor.number})[0], 503, "a transfer")
     told = why(options, survivor, "leader")

@@ -228,6 +228,7 @@ LoopView Loop::view() {
           .inbox = inbox_,
           .now = now_,
           .fresh_reads = fresh_reads_,
+          .follower = follower_,
           .admit_client = [this](NewClient&& client) { return clients_.admit(std::move(client)); }};
 }
 
@@ -462,6 +463,7 @@ void Loop::tick(MonoTime /*now*/) {
     (void)::malloc_trim(0);
   }
   fresh_reads_.tick(now_);
+  follower_.tick(now_);
   degradation_.tick(now_);
   service_log_.tick();
 }

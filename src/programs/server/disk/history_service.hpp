@@ -45,6 +45,8 @@ class HistoryService {
   bool step();
   // Call it once a second.
   void tick(MonoTime now);
+  // What the constructor has given to Replica::record_changes(), or null if history is off.
+  [[nodiscard]] tree::ChangeSink* sink() { return config_.is_enabled ? &recorder_ : nullptr; }
   [[nodiscard]] bool is_crowded() const { return recorder_.is_crowded(); }
   // Ends the current block. Once the log on disk has reached the present entry, flush() covers all changes up to it.
   void seal() { recorder_.seal(); }

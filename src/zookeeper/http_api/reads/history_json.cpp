@@ -76,15 +76,16 @@ void ask_for_changes(ReadGate& gate, const ApiCall& call, const wire::ChangesReq
       call.fail(503, "Busy", "Too many requests for history are waiting, or its disk is slow. Try again.");
     }
   };
-  if (!gate.host().post_to_loop([call, asked = std::move(asked), receive = std::move(receive)](MainLoop& loop) mutable {
-        if (require_complete_tree(loop.replica(), call)) {
-          asked.arrival = call.arrival(loop.replica().tree().last_zxid());
-          loop.ask_history(std::move(asked), std::bind_front(std::move(receive), loop.is_stale()));
-        }
-      }) &&
-      may_refuse) {
-    call.fail(no_loop);
-  }
+  gate.enter(ReadLevel::session, [call, may_refuse, asked = std::move(asked),
+                                  receive = std::move(receive)](const ReadGate::Entry& entry) mutable {
+    if (entry) {
+      MainLoop& loop = **entry;
+      asked.arrival = call.arrival(loop.replica().tree().last_zxid());
+      loop.ask_history(std::move(asked), std::bind_front(std::move(receive), loop.is_stale()));
+    } else if (may_refuse) {
+      call.fail(entry.error());
+    }
+  });
 }
 
 zk::Result<zk::ChangePage> await_changes(ReadGate& gate, const ApiCall& call, const wire::ChangesRequest& request,

@@ -22,11 +22,11 @@ constexpr std::size_t undo_data_bytes_max = 32U << 10;
 constexpr std::int64_t undo_reading_ms_max = 10'000;
 
 // Waits for `task`, which does not run if the tree is incomplete.
-void run_on_loop(Host& host, const std::function<void(MainLoop&)>& task) {
-  (void)host.wait([&](const std::shared_ptr<void>& pending) {
-    host.post_to_loop([task, pending](MainLoop& loop) {
-      if (loop.replica().is_complete()) {
-        task(loop);
+void run_on_loop(ReadGate& gate, const std::function<void(MainLoop&)>& task) {
+  (void)gate.host().wait([&](const std::shared_ptr<void>& pending) {
+    gate.enter(ReadLevel::session, [task, pending](const ReadGate::Entry& entry) {
+      if (entry) {
+        task(**entry);
       }
     });
   });
@@ -96,7 +96,7 @@ zk::Result<zk::ChangePage> UndoPlanner::page(const std::string& path, const zk::
 
 std::optional<std::int32_t> UndoPlanner::count_children(const std::string& path) {
   const auto count = std::make_shared<std::atomic<std::int32_t>>(-1);
-  run_on_loop(gate_.host(), [count, path, caller = call_.caller()](MainLoop& loop) {
+  run_on_loop(gate_, [count, path, caller = call_.caller()](MainLoop& loop) {
     if (const std::optional<tree::ZnodeView> znode = loop.replica().tree().find(path);
         znode && caller.may_know(loop.replica().tree(), path)) {
       *count = znode->stat.num_children;
@@ -140,7 +140,7 @@ void UndoPlanner::show_plan(bool is_late) {
   }
   const history::UndoPlan& plan = search_.plan();
   const auto level = std::make_shared<std::atomic<std::uint32_t>>(0);
-  run_on_loop(gate_.host(), [level](MainLoop& loop) { *level = loop.replica().node().state().feature_level(); });
+  run_on_loop(gate_, [level](MainLoop& loop) { *level = loop.replica().node().state().feature_level(); });
   const std::size_t requests = subtree::Undo::count_requests(plan, gate_.host().settings().request_bytes_max,
                                                              /*chroot_bytes=*/0, /*is_forced=*/false);
   JsonWriter json;

@@ -80,6 +80,9 @@ FailedOperation
 Error
   error               string         For programs, such as NoNode.
   message             string         For people.
+  tag?                string         With NoNode and NoAuth of GET znode and children, so that you can wait for a change.
+  zxid?               hex            It comes with tag.
+  stale?              boolean        It comes with tag.
   failed_operation?   integer        The index of the operation that has made a transaction fail.
   results?            FailedOperation[]
   key?                string         With Locked, the place that the session keeps in the queue.
