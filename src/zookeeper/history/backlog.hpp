@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 
 namespace quorate::history {
 
@@ -26,19 +27,33 @@ class Backlog {
   // yet. For a block that records deleted or shrunken values (`has_removals`), the fixed part of the limit is doubled,
   // so that deletes are still recorded after large writes have filled the backlog.
   [[nodiscard]] bool has_room(bool has_removals, std::size_t pending = 0) const {
-    return bytes_ + pending < (has_removals ? 2 : 1) * fixed_bytes_ + std::min(credit_, credit_bytes_max_);
+    return bytes_ + pending < ((has_removals ? 2 : 1) * fixed_bytes_) + credit() + overdraft_;
   }
+  [[nodiscard]] bool is_crowded() const { return bytes_ + (fixed_bytes_ / 2) >= fixed_bytes_ + credit(); }
+  // While applying pauses for a crowded backlog (H-310), the entries that are applied before the pause may exceed the
+  // limit by this much. When the overdraft ends, what is waiting counts as credit, so that later blocks still fit.
+  void set_overdraft(std::size_t bytes) {
+    credit_ = overdraft_ > 0 && bytes == 0 ? std::max(credit_, bytes_) : credit_;
+    overdraft_ = bytes;
+  }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] std::uint64_t written_bytes() const { return written_bytes_; }
   void add(std::size_t bytes) { bytes_ += bytes; }
   void note_written(std::size_t bytes) {
     bytes_ -= bytes;
+    written_bytes_ += bytes;
     credit_ -= std::min(credit_, credit_ > bytes_ ? bytes : 0);
     shrinkage_ = std::min(shrinkage_, credit_);
   }
 
  private:
+  [[nodiscard]] std::size_t credit() const { return std::min(credit_, credit_bytes_max_); }
+
   std::size_t fixed_bytes_;
   std::size_t credit_bytes_max_;
   std::size_t bytes_ = 0;
+  std::uint64_t written_bytes_ = 0;
+  std::size_t overdraft_ = 0;
   std::size_t shrinkage_ = 0;  // How many bytes smaller the tree is than at its recent peak.
   // The bytes allowed on top of `fixed_bytes_`: the peak of `shrinkage_`, minus what has been written to disk since.
   std::size_t credit_ = 0;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -54,6 +55,11 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   // Sets the size above which a multi's changes are not recorded. The limit protects memory: the tree keeps the data
   // that a multi deletes until the multi ends, so the recorded copy would double the memory that this data takes.
   void limit_multis(std::size_t bytes_max) { multi_bytes_max_ = bytes_max; }
+  // Says whether the caller stops applying entries while is_crowded() (H-310). If so, the backlog takes as much more as
+  // a multi may record. Call it only between two entries.
+  void set_waited_for(bool is_waited_for) {
+    backlog_.set_overdraft(is_waited_for ? std::min(config_.journal_bytes, multi_bytes_max_) : 0);
+  }
 
   void begin_entry(Zxid zxid, WallTime time) override;
   void set_author(const tree::ChangeAuthor& author) override { author_ = author; }
@@ -71,7 +77,8 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   // disclose() while this is true.
   [[nodiscard]] bool is_behind() const { return !held_.empty(); }
   // Whether the unwritten blocks take so much of their limit that little more should be held back (H-303).
-  [[nodiscard]] bool is_crowded() const { return !backlog_.has_room(false, config_.unwritten_bytes_max / 2); }
+  [[nodiscard]] bool is_crowded() const { return backlog_.is_crowded(); }
+  [[nodiscard]] const Backlog& backlog() const { return backlog_; }
   // Closes the current block, so that it can be written. Does nothing if the block covers no entry yet.
   void seal();
   // Returns whether take_blocks() would return a block.

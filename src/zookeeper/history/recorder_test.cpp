@@ -247,6 +247,26 @@ TEST(Recorder, is_crowded_well_before_it_drops_a_block) {  // R-313, H-303
   EXPECT_FALSE(recorder.is_crowded());
 }
 
+TEST(Recorder, drops_nothing_while_it_is_waited_for_nor_right_afterwards) {  // H-310
+  Recorder recorder({.block_bytes = 1, .unwritten_bytes_max = 10'000, .journal_bytes = 500'000}, Zxid{}, WallTime{},
+                    std::nullopt);
+  recorder.set_waited_for(true);
+  const std::string value(1000, 'x');
+  std::int64_t zxid = 0;
+  const auto record = [&](int count) {
+    for (; count > 0; --count) {
+      record_change(recorder, ++zxid, {.type = tree::ChangeType::acl, .path = "/a", .znode = {.data = value}});
+    }
+  };
+  record(100);
+  EXPECT_TRUE(recorder.is_crowded());
+  recorder.set_waited_for(false);
+  record(5);
+  EXPECT_EQ(recorder.overflows(), 0U);
+  record(10);
+  EXPECT_GT(recorder.overflows(), 0U);
+}
+
 TEST(Recorder, an_excluded_subtree_is_not_stored_and_its_pages_say_so) {
   Recorder recorder({.excluded = {"/vault"}}, Zxid{}, WallTime{}, std::nullopt);
   record_set(recorder, 1, "/vault/key", "secret");

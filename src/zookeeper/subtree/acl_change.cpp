@@ -38,6 +38,7 @@ void AclChange::list_paths() {
 }
 
 void AclChange::read_acls() {
+  value_bytes_.assign(paths_.size(), 0);
   context_.host().begin_step("checking permissions", "znodes", paths_.size());
   czxids_.assign(paths_.size(), options_.czxid);
   context_.read_each<zk::NodeAcl>(
@@ -60,6 +61,7 @@ zk::Result<void> AclChange::take_acl(std::size_t position, const zk::Result<zk::
   if (unlisted_.contains(position) && found->stat.num_children > 0) {
     return zk::error(zk::Code::no_auth, path + ": its ACL does not allow you to list its children");
   }
+  value_bytes_[position] = static_cast<std::size_t>(found->stat.data_length);
   if (known_acls_.insert(key_of(found->acl)).second) {
     tried_.push_back(position);
   }
@@ -118,7 +120,7 @@ void AclChange::write() {
         has_written_ = has_written_ || result || result.error().outcome == zk::Outcome::unknown;
         return code_of(result) == zk::Code::no_node ? zk::Result<void>() : outcome_of(result);
       },
-      then([this] { write_root(); }));
+      then([this] { write_root(); }), [this](std::size_t at) { return value_bytes_[paths_.size() - 1 - at]; });
 }
 
 void AclChange::write_root() {

@@ -55,6 +55,7 @@ class AclChange : Machine<zk::Stat> {
   std::set<std::string> known_acls_;
   std::vector<std::size_t> tried_;  // For each distinct ACL, the index of one znode on which the permission is tested.
   zk::Stat root_stat_;
+  std::vector<std::size_t> value_bytes_;  // The length of the value of each znode in paths_.
   bool has_written_ = false;
 };
 

@@ -14,13 +14,23 @@ namespace {
 // The state of one Context::each() call. The callbacks of the requests in flight share ownership of this object.
 class Pipeline : public std::enable_shared_from_this<Pipeline> {
  public:
-  Pipeline(std::size_t count, std::size_t depth, Context::CallAt<void> call, zk::Callback<void> done)
-      : count_(count), depth_(depth), call_(std::move(call)), done_(std::move(done)) {}
+  Pipeline(std::size_t count, std::size_t depth, Context::CallAt<void> call, zk::Callback<void> done,
+           Context::BytesAt value_bytes)
+      : count_(count),
+        depth_(depth),
+        call_(std::move(call)),
+        done_(std::move(done)),
+        value_bytes_(std::move(value_bytes)) {}
 
   void fill() {
     while (result_ && next_ < count_ && in_flight_ < depth_) {
+      if (in_flight_ > 0 && bytes_in_flight_ + bytes_at(next_) > pipeline_value_bytes_max) {
+        break;
+      }
       ++in_flight_;
-      call_(next_++, [self = shared_from_this()](zk::Result<void> taken) { self->on_taken(std::move(taken)); });
+      bytes_in_flight_ += bytes_at(next_);
+      const std::size_t at = next_++;
+      call_(at, [self = shared_from_this(), at](zk::Result<void> taken) { self->on_taken(at, std::move(taken)); });
     }
     if (in_flight_ == 0 && done_) {
       std::exchange(done_, {})(result_);
@@ -28,8 +38,11 @@ class Pipeline : public std::enable_shared_from_this<Pipeline> {
   }
 
  private:
-  void on_taken(zk::Result<void> taken) {
+  [[nodiscard]] std::size_t bytes_at(std::size_t at) const { return value_bytes_ ? value_bytes_(at) : 0; }
+
+  void on_taken(std::size_t at, zk::Result<void> taken) {
     --in_flight_;
+    bytes_in_flight_ -= bytes_at(at);
     if (result_) {
       result_ = std::move(taken);
     } else if (!taken && taken.error().outcome == zk::Outcome::unknown) {
@@ -42,6 +55,8 @@ class Pipeline : public std::enable_shared_from_this<Pipeline> {
   const std::size_t depth_;
   Context::CallAt<void> call_;
   zk::Callback<void> done_;
+  Context::BytesAt value_bytes_;
+  std::size_t bytes_in_flight_ = 0;
   std::size_t next_ = 0;
   std::size_t in_flight_ = 0;
   zk::Result<void> result_;
@@ -55,8 +70,9 @@ Context::Context(client::Session& session, Host& host)
       chroot_bytes_(
           client::parse_connect_string(session.options().servers).value_or(client::ConnectString{}).chroot.size()) {}
 
-void Context::run_pipeline(std::size_t count, std::size_t depth, CallAt<void> call, zk::Callback<void> done) {
-  std::make_shared<Pipeline>(count, depth, std::move(call), std::move(done))->fill();
+void Context::run_pipeline(std::size_t count, std::size_t depth, CallAt<void> call, zk::Callback<void> done,
+                           BytesAt value_bytes) {
+  std::make_shared<Pipeline>(count, depth, std::move(call), std::move(done), std::move(value_bytes))->fill();
 }
 
 // A call that has passed its deadline is not repeated, because the user has chosen how long to wait.

@@ -16,6 +16,9 @@ namespace quorate::subtree {
 
 // How many small requests an operation keeps in flight.
 inline constexpr std::size_t pipeline_depth = 128;
+// How many bytes of values the setACLs in flight may concern. The history records each of these values, and the writes
+// of other clients queue behind them while the servers wait for that (H-310).
+inline constexpr std::size_t pipeline_value_bytes_max = 4U << 20;
 // A version that no znode has. A write that expects this version changes nothing, but its error shows whether the write
 // would be allowed.
 inline constexpr std::int32_t no_version = -2;
@@ -58,6 +61,7 @@ class Context {
   using CallAt = std::function<void(std::size_t, zk::Callback<T>)>;
   template <class T>
   using TakeAt = std::function<zk::Result<void>(std::size_t, zk::Result<T>)>;
+  using BytesAt = std::function<std::size_t(std::size_t)>;
 
   Context(client::Session& session, Host& host);
 
@@ -81,9 +85,11 @@ class Context {
   }
 
   // Runs `call` for each index below `count`, with at most `depth` in flight, and passes each result to `take`. No
-  // call begins after `take` has returned an error. `done` gets the first error once no call is in flight.
+  // call begins after `take` has returned an error. `done` gets the first error once no call is in flight. With
+  // `value_bytes`, the calls in flight also keep to pipeline_value_bytes_max, unless there is only one.
   template <class T>
-  static void each(std::size_t count, std::size_t depth, CallAt<T> call, TakeAt<T> take, zk::Callback<void> done) {
+  static void each(std::size_t count, std::size_t depth, CallAt<T> call, TakeAt<T> take, zk::Callback<void> done,
+                   BytesAt value_bytes = {}) {
     run_pipeline(
         count, depth,
         [call = std::move(call), take = std::move(take)](std::size_t at, zk::Callback<void> taken) {
@@ -91,17 +97,17 @@ class Context {
             taken(take(at, std::move(result)));
           });
         },
-        std::move(done));
+        std::move(done), std::move(value_bytes));
   }
   // Like each(), for idempotent calls, which are retried as in read().
   template <class T>
-  void read_each(std::size_t count, CallAt<T> call, TakeAt<T> take, zk::Callback<void> done) {
+  void read_each(std::size_t count, CallAt<T> call, TakeAt<T> take, zk::Callback<void> done, BytesAt value_bytes = {}) {
     each<T>(
         count, pipeline_depth,
         [this, call = std::move(call)](std::size_t at, zk::Callback<T> one) {
           read<T>([&call, at](zk::Callback<T> attempt) { call(at, std::move(attempt)); }, std::move(one));
         },
-        std::move(take), std::move(done));
+        std::move(take), std::move(done), std::move(value_bytes));
   }
 
   // Reads a znode's data, ACL and kind, without retries. If the server lacks getZnode, containers and TTL znodes appear
@@ -143,7 +149,8 @@ class Context {
   [[nodiscard]] Cause cause() const { return cause_; }
 
  private:
-  static void run_pipeline(std::size_t count, std::size_t depth, CallAt<void> call, zk::Callback<void> done);
+  static void run_pipeline(std::size_t count, std::size_t depth, CallAt<void> call, zk::Callback<void> done,
+                           BytesAt value_bytes = {});
   [[nodiscard]] bool is_worth_repeating(const zk::Error& error, std::uint32_t attempt) const;
   [[nodiscard]] static zk::Duration pause_before(std::uint32_t attempt) { return zk::Duration(20 << attempt); }
   void read_znode_in_parts(const std::string& path, bool with_acl, zk::Callback<client::WholeZnode> done);

@@ -159,7 +159,13 @@ void StepWriter::send_acls(std::size_t count) {
         context_.host().advance();
         return outcome_of(result);
       },
-      then([this] { write_next(); }));
+      then([this] { write_next(); }),
+      [this, first](std::size_t at) {
+        // The znode has its old value before the multis, and its new one after them.
+        const PlannedZnode& znode = *steps_[first + at].acl_of;
+        const auto old_bytes = static_cast<std::size_t>(znode.present != nullptr ? znode.present->data_length : 0);
+        return std::max(old_bytes, znode.target->data.size());
+      });
 }
 
 void StepWriter::send_multis(std::size_t count) {

@@ -50,6 +50,9 @@ void HistoryFiles::write(std::vector<std::shared_ptr<const history::Block>> bloc
       unusable_through_ = is_usable_ ? 0 : block->span.last;
       block.reset();  // Free a large delete's memory block by block.
       ++blocks_done_;
+      if (is_awaited_.exchange(false)) {
+        inbox_.post([] {});
+      }
       if (net::monotonic_now() >= next_overtaking_) {
         run_search();
       }

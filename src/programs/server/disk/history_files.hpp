@@ -49,6 +49,8 @@ class HistoryFiles {
 
   // The number of blocks that write() has processed, successfully or not.
   [[nodiscard]] std::uint64_t blocks_done() const { return blocks_done_; }
+  // Wakes the main loop once, after the next block.
+  void wake_after_block() { is_awaited_ = true; }
   [[nodiscard]] journal::JournalSummary summary() const;
 
  private:
@@ -67,6 +69,7 @@ class HistoryFiles {
   MonoTime next_warning_{};
   std::atomic<std::int64_t> now_{0};
   std::atomic<std::uint64_t> blocks_done_{0};
+  std::atomic<bool> is_awaited_{false};
   mutable std::mutex mutex_;  // Guards `summary_` and `search_`.
   journal::JournalSummary summary_;
   Task search_;  // The pending search, if any.

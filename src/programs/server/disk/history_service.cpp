@@ -1,6 +1,7 @@
 #include "programs/server/disk/history_service.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "programs/server/process/logging.hpp"
@@ -118,6 +119,7 @@ HistoryService::HistoryService(const Config& config, storage::DataDirectory& dir
       guard_(describe_history_start(config_, directory, replica, files_.get())) {
   if (config_.is_enabled) {
     recorder_.follow(guard_.rules());
+    recorder_.set_waited_for(true);
     replica.record_changes(recorder_);
   }
   if (files_) {
@@ -189,6 +191,31 @@ bool HistoryService::step() {
     }
   } while (!new_queries_.empty() && net::monotonic_now() < end);
   return true;
+}
+
+bool HistoryService::must_wait_for(Index committed) {
+  if (!files_) {
+    return false;
+  }
+  if (!wait_.is_slow()) {
+    files_->wake_after_block();  // This comes first, so that a block that ends just now is not missed.
+  }
+  recorder_.set_written(files_->blocks_done());
+  const bool waits = wait_.must_wait({.is_crowded = recorder_.is_crowded(),
+                                      .written_bytes = recorder_.backlog().written_bytes(),
+                                      .unwritten_bytes = recorder_.backlog().bytes(),
+                                      .applied = replica_.applied(),
+                                      .committed = committed},
+                                     net::monotonic_now());
+  recorder_.set_waited_for(!wait_.is_slow());
+  // The blocks behind the end of a large session can be written only if applying goes on (H-309).
+  return waits && !recorder_.is_behind();
+}
+
+void HistoryService::wait_in_replay() {
+  while (recorder_.is_crowded() && must_wait_for(replica_.applied())) {
+    flush().wait_for(std::chrono::milliseconds(history::JournalWait::wait_ms_max));
+  }
 }
 
 void HistoryService::catch_up() {
@@ -307,6 +334,7 @@ void HistoryService::tick(MonoTime now) {
     const std::uint64_t free_bytes =
         memory_bytes_ - std::min<std::uint64_t>(memory_bytes_, replica_.tree().live_bytes());
     recorder_.limit_multis(std::max<std::size_t>(free_bytes / 2, recorder_config_.unwritten_bytes_max));
+    recorder_.set_waited_for(!wait_.is_slow());
   }
   if (erase_again_ && now >= *erase_again_) {
     erase_again_.reset();

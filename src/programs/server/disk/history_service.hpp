@@ -14,6 +14,7 @@
 #include "replicated_log/storage/directory/data_directory.hpp"
 #include "zookeeper/admin/cluster/reports.hpp"
 #include "zookeeper/admin/status.hpp"
+#include "zookeeper/history/journal_wait.hpp"
 #include "zookeeper/history/recorder.hpp"
 #include "zookeeper/replica/front/common/history_request.hpp"
 #include "zookeeper/replica/replica.hpp"
@@ -21,8 +22,8 @@
 namespace quorate::server {
 
 // Keeps a server's change history. It records the changes that the replica applies, has them written to the journal,
-// and answers getChanges for clients and the HTTP API (H-301 to H-404). Only the main loop may call it, and it never
-// waits for the disk.
+// and answers getChanges for clients and the HTTP API (H-301 to H-404). Only the main loop may call it, and only
+// wait_in_replay() blocks.
 //
 // Requests for recent changes are answered from memory, for about a millisecond per loop iteration. Other requests go
 // to the journal's thread one at a time, so that they cannot crowd out its writes.
@@ -46,6 +47,12 @@ class HistoryService {
   // Call it once a second.
   void tick(MonoTime now);
   [[nodiscard]] bool is_crowded() const { return recorder_.is_crowded(); }
+  // Whether applying must pause, because the journal is behind (H-310). The inbox wakes the loop when that may be over.
+  [[nodiscard]] bool must_wait() {
+    return (recorder_.is_crowded() || wait_.is_slow()) && must_wait_for(replica_.core().commit_index());
+  }
+  // Blocks for as long as that pause lasts. It is for the replay at the start of a standalone server.
+  void wait_in_replay();
   // Ends the current block. Once the log on disk has reached the present entry, flush() covers all changes up to it.
   void seal() { recorder_.seal(); }
   // The future is ready when the blocks that are not ahead of the log on disk have been flushed to the journal,
@@ -81,6 +88,8 @@ class HistoryService {
     std::move_only_function<void()> act;
   };
 
+  // `committed` is the last entry that a client may be waiting for.
+  [[nodiscard]] bool must_wait_for(Index committed);
   void hand_over();
   void catch_up();
   void erase_files(const wire::Erasure& erasure, std::int64_t logged_until,
@@ -102,6 +111,7 @@ class HistoryService {
   history::RecorderConfig recorder_config_;
   std::uint64_t memory_bytes_;
   history::Recorder recorder_;
+  history::JournalWait wait_;
   history::ReplayGuard guard_;
   wire::Erasure erasure_;                // The union of the erasures requested so far, by the log or by erase().
   std::int64_t erased_until_ = 0;        // The zxid of the newest logged erasure that is complete on disk.

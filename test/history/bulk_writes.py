@@ -1,0 +1,127 @@
+"""Work on large values leaves no gap in the history of any server, and a stalled journal holds nobody up for long."""
+
+import os
+
+from harness import cases, machine, protocol, servers, waiting, web
+from harness.api import root
+from harness.cases import check, same
+from harness.cluster import Cluster, figures, running, synced
+from harness.history_site import quorate
+
+SETTINGS = {"forceSync": "no", "preAllocSize": "1024"}
+ZNODES, VALUE_BYTES = 150, 500_000  # Together they are more than twice what may wait for the journal.
+MULTI, RAISE_COUNTER = protocol.OPCODES["multi"], 7002
+
+
+def fill(client):
+    """Returns the last zxid."""
+    value = os.urandom(VALUE_BYTES)  # The journal cannot compress it.
+    same(client.create("/a").error, 0, "create")
+    replies = [client.create(f"/a/{number}", value) for number in range(ZNODES)]
+    same({reply.error for reply in replies}, {0}, "the creates")
+    return replies[-1].zxid
+
+
+def recorded(server, after):
+    """The number of changes after a zxid, without a gap among them."""
+    synced(server)
+    count, position = 0, {"zxid": after + 1}
+
+    def read_page():
+        nonlocal count, position
+        page = root(server).get("changes", path="/", recursive="true", **position)
+        if page["status"] == 503:  # The journal's thread is still writing.
+            return False
+        check(page["status"] == 200 and page["state"] != "not_kept", f"a gap at {position}: {page}")
+        count += len(page["changes"])
+        position = {"zxid": page["next_zxid"], "ordinal": page["next_ordinal"]}
+        return page["state"] == "at_end"
+
+    waiting.until(read_page, 120, "the history is read", every=0)
+    return count
+
+
+def three(options):
+    cluster = Cluster(options, settings=SETTINGS)
+    for member in cluster:
+        web.with_admin(member)
+    return cluster
+
+
+def acls_and_their_undo(options):
+    with running(three(options)) as cluster:
+        start = fill(synced(cluster.leader()))
+        quorate(options, "acl", "-R", "/a", "world:anyone:ra", "--server", cluster.hosts())
+        same([recorded(member, start) for member in cluster], [ZNODES + 1] * 3, "the ACL changes")
+        quorate(options, "undo", "/a", "--to", start, "--yes", "--server", cluster.hosts())
+        same([recorded(member, start) for member in cluster], [2 * (ZNODES + 1)] * 3, "those and their undo")
+
+
+def every_way_in(options):
+    """The journal syncs every 2 MiB, so the delay makes it a sound disk that is slower than the writers."""
+    server = web.with_admin(servers.tested(options, SETTINGS))
+    try:
+        disk = machine.Machine(server)
+        server.start()
+        disk.set_sync_delay(0.03)
+
+        def command(*words, **how):
+            return quorate(options, *words, "--server", f"127.0.0.1:{server.port}", **how).stdout
+
+        def raise_counters():
+            raises = [(RAISE_COUNTER, protocol.path_and_number(f"/a/{number}", 5)) for number in range(ZNODES)]
+            client = synced(server)
+            client.send(MULTI, protocol.multi_body(raises))
+            client.receive(120)
+
+        start = synced(server).create("/start").zxid
+        fill(synced(server))
+        command("cp", "-r", "/a", "/b")
+        command("mv", "/b", "/c")
+        command("rm", "-r", "/c")
+        command("shell", "setAcl", "-R", "/a", "world:anyone:cdra")
+        answer = root(server).post("znode/acl", path="/a", acl="world:anyone:cdrwa", version=-1, recursive=True)
+        same(answer["status"], 200, "the ACL change over HTTP")
+        raise_counters()
+        changes = 7 * (ZNODES + 1) + ZNODES
+        same(recorded(server, start), changes, "the changes")
+
+        # A crash loses what was waiting, and the replay of the log records it again at once.
+        point = synced(server).create("/point").zxid
+        command("acl", "-R", "/a", "world:anyone:ra")
+        server.kill()
+        server.start()
+        same(recorded(server, point), ZNODES + 1, "the changes after a crash")
+    finally:
+        server.destroy()
+
+
+def a_stalled_journal_of_the_leader(options):
+    cluster = three(options)
+    disks = {}
+    for member in cluster:
+        disks[member.number] = machine.Machine(member)
+        member.wrapper = (*member.wrapper, "HANGS_ONLY=.journal")
+    with running(cluster):
+        leader = cluster.leader()
+        start = fill(synced(leader))
+        disks[leader.number].set_disk(machine.SYNC_HANGS)
+        try:
+            quorate(options, "acl", "-R", "/a", "world:anyone:ra", "--server", f"127.0.0.1:{leader.port}")
+            check(int(figures(leader)["history_gaps"]) > 0, "the stalled journal has no gap")
+        finally:
+            disks[leader.number].set_disk(machine.SYNC_WORKS)
+        same([recorded(member, start) for member in cluster if member is not leader], [ZNODES + 1] * 2, "the others")
+
+
+def main():
+    options = servers.arguments(__doc__).parse_args()
+    report = cases.Report(options.only)
+    report.run("ACLs and their undo", acls_and_their_undo, options)
+    report.run("every way in", every_way_in, options)
+    report.run("a stalled journal of the leader", a_stalled_journal_of_the_leader, options)
+    return report.finish()
+
+
+if __name__ == "__main__":
+    main()
