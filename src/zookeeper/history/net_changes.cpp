@@ -109,6 +109,11 @@ void NetChanges::add(zk::Change change, Selected selected) {
   } else {
     add_selected(net, change);
   }
+  const bool is_others_set = selected == Selected::no && change.type == zk::ChangeType::data_changed;
+  if (net.before && change.after && (is_others_set || change.after->czxid != net.before->czxid) &&
+      !is_ephemeral_image(&*change.after) && !has_other_data(*net.before, *change.after)) {
+    net.returned_zxid = change.position.zxid;
+  }
   net.is_uncertain = net.is_uncertain || selected == Selected::uncertain;
   net.after = std::move(change.after);
   bytes_ += memory_of_images(net);

@@ -29,6 +29,8 @@ struct NetChange {
   bool is_reaped = false;           // The last change was the servers' delete of a container or a TTL znode.
   std::int64_t last_zxid = 0;       // The zxid of the last selected change.
   std::int64_t contested_zxid = 0;  // If is_contested, the zxid of the first change after that one.
+  // The zxid of the last change that brought back the value of `before`, by a new znode or an unselected set, or 0.
+  std::int64_t returned_zxid = 0;
   // The znode's content_digest() before all changes, selected or not. Empty means the same digest as `before`.
   std::optional<std::uint64_t> origin{};
   // If is_contested, the znode as the last selected change left it.

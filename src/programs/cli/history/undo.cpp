@@ -216,6 +216,12 @@ std::string_view remedy_for_conflict(const UndoSearch& search) {
   if (!search.scope().has_path(search.plan().obstacle.path)) {
     return "undo the delete of that ancestor first, or create it";
   }
+  if (search.plan().obstacle.reason == history::only_copy_conflict) {
+    return "undo the delete of the original first, keep the copy with --skip-conflicts, or lose it with --force";
+  }
+  if (search.plan().obstacle.reason == history::repeated_conflict) {
+    return "leave such znodes as they are with --skip-conflicts, or restore them once more with --force";
+  }
   return "undo the later changes first, keep them with --skip-conflicts, or overwrite them with --force";
 }
 
@@ -371,9 +377,7 @@ zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments
     print_line("nothing was changed; to apply this plan: " + apply_command(search.scope(), plan, arguments));
     remind_of_login("undo", arguments.connection);
   }
-  // Like a conflict, a kept copy fails only the attempt to apply the plan.
-  const zk::Result<void> complete = search.check_complete();
-  return result && (arguments.yes || subtree::code_of(complete) == zk::Code::no_auth) ? complete : result;
+  return result ? search.check_complete() : result;
 }
 
 }  // namespace quorate::cli

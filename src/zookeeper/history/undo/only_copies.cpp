@@ -91,11 +91,6 @@ class CopyFinder {
     add_original(change, traits, !is_selected && scope.has_path(change.path));
   }
 
-  // Takes a delete by any session. Only an equal value counts.
-  void add_foreign_delete(const zk::Change& change) {
-    add_original(change, {0, hash_of_value(change.before->data)}, /*is_listed=*/true);
-  }
-
   // With `may_lack_deletes`, any new znode may be a copy.
   zk::Result<OnlyCopies> finish(bool may_lack_deletes) {
     if (const zk::Result<void> followed = follow_originals(); !followed) {
@@ -225,34 +220,6 @@ class CopyFinder {
   bool has_unseen_ = false;
 };
 
-constexpr std::size_t foreign_changes_max = 50'000;
-
-// Removes the znodes that have had their value before the scope, at the same path. An undo may have restored them, and
-// it must be possible to take that back while other clients delete equal values.
-zk::Result<void> drop_restored(const ScopeReader& reader, const SessionReader& sessions, OnlyCopies& copies) {
-  std::set<std::string_view, PathOrder> left(copies.paths.begin(), copies.paths.end());
-  zk::ChangeQuery query{.recursive = true, .backwards = true, .from = zk::Position{reader.scope().to + 1}};
-  query.with_data = true;
-  for (std::size_t count = 0; !left.empty() && count < foreign_changes_max;) {
-    const zk::Result<zk::ChangePage> page = sessions.pages()(reader.scope().path, query);
-    if (!page) {
-      return std::unexpected(page.error());
-    }
-    for (const zk::Change& change : page->changes) {
-      if (change.before && left.contains(change.path) &&
-          change.before->data == reader.changes().paths().find(change.path)->second.left()->data) {
-        left.erase(change.path);
-      }
-    }
-    if (page->state != zk::ChangePage::State::more || std::exchange(query.from, page->next) == page->next) {
-      break;
-    }
-    count += page->changes.size() + 1;
-  }
-  copies.paths.assign(left.begin(), left.end());
-  return {};
-}
-
 }  // namespace
 
 zk::Result<OnlyCopies> find_only_copies(const ScopeReader& reader, const SessionReader& sessions,
@@ -278,43 +245,6 @@ zk::Result<OnlyCopies> find_only_copies(const ScopeReader& reader, const Session
   }
   return finder.finish(coverage->is_cut || coverage->gap_end > oldest.first ||
                        (coverage->is_blind && reader.scope().moved_to.empty()));
-}
-
-zk::Result<ForeignCopies> find_foreign_copies(const ScopeReader& reader, const SessionReader& sessions,
-                                              const UndoPlan& plan) {
-  CopyFinder moves(reader, plan);
-  if (!moves.has_new_copies() || reader.sessions().empty()) {
-    return ForeignCopies{};
-  }
-  CopyFinder resemblances = moves;
-  const UndoScope& scope = reader.scope();
-  const auto add = [&](const zk::Change& change) {
-    if (!change.before || scope.selects(change) != Selected::no) {
-      return;
-    }
-    const bool may_be_move =
-        change.before->mzxid <= scope.to && change.position.zxid > scope.through.value_or(scope.to);
-    if (may_be_move) {
-      moves.add_foreign_delete(change);
-    }
-    if (may_be_move || !scope.has_path(change.path)) {
-      resemblances.add_foreign_delete(change);
-    }
-  };
-  const SessionSpan oldest = std::ranges::min(std::views::values(reader.sessions()), {}, &SessionSpan::first);
-  const SessionSpans anybody{{0, SessionSpan()}};
-  const zk::Result<SessionReader::Coverage> coverage =
-      sessions.limited_to(foreign_changes_max)
-          .read(anybody, oldest.first_ms - copy_delay_ms_max, reader.now(), /*only_deletes=*/true, add);
-  zk::Result<OnlyCopies> moved =
-      coverage ? moves.finish(/*may_lack_deletes=*/false) : std::unexpected(coverage.error());
-  const zk::Result<void> dropped = moved ? drop_restored(reader, sessions, *moved) : std::unexpected(moved.error());
-  const zk::Result<OnlyCopies> similar =
-      dropped ? resemblances.finish(/*may_lack_deletes=*/false) : std::unexpected(dropped.error());
-  if (!similar) {
-    return std::unexpected(similar.error());
-  }
-  return ForeignCopies{.moved = std::move(*moved), .similar = *similar};
 }
 
 }  // namespace quorate::history

@@ -69,7 +69,6 @@ class UndoPlanner {
     is_move_proven_ = !options.moved_to.empty() && is_proven_move(changes, options.path, options.moved_to);
     std::ranges::for_each(nodes_, [this](const Node& node) { compare_with_present(node); });
     vanished_values_.erase("");
-    is_disturbed_ = is_disturbed_ || (has_parent_on_demand_ && was_undone_before());
   }
 
   UndoPlan plan() {
@@ -135,7 +134,6 @@ class UndoPlanner {
       return;
     }
     const bool is_only_parent = left == nullptr && node.present != nullptr && is_parent_on_demand(*node.present);
-    has_parent_on_demand_ = has_parent_on_demand_ || (is_only_parent && net.contested_zxid > options_.deletes_through);
     is_disturbed_ = is_disturbed_ ||
                     (differs(left, node.present) && !is_only_parent && net.contested_zxid > options_.deletes_through);
     if (is_net_create(net) && node.present != nullptr) {
@@ -145,23 +143,6 @@ class UndoPlanner {
       vanished_.emplace(tree::name_of(node.path), left->data);
       vanished_values_.insert(left->data);
     }
-  }
-
-  // An empty parent may also come from an earlier run of this undo, whose queue items have been consumed since. Then
-  // every deleted znode has existed again, and some with their old values.
-  [[nodiscard]] bool was_undone_before() const {
-    bool has_old_value = false;
-    for (const Node& node : nodes_) {
-      const NetChange& net = *node.net;
-      if (!is_net_delete(net) || is_ephemeral_image(address_of(net.before)) || node.present != nullptr) {
-        continue;
-      }
-      if (!net.is_contested) {
-        return false;
-      }
-      has_old_value = has_old_value || !differs(net.deleted.get(), address_of(net.before));
-    }
-    return has_old_value;
   }
 
   static void keep(Node& node, std::string_view reason) {
@@ -230,6 +211,9 @@ class UndoPlanner {
       keep(node, replaced);
     } else if (is_wanted && !is_as_left(node)) {
       add_conflict(node, "another session has changed it since, or a later request has");
+    } else if (is_wanted && net.returned_zxid > net.last_zxid && net.left() != nullptr &&
+               has_other_data(*node.present, *node.target)) {
+      add_conflict(node, repeated_conflict);  // A job's state may have been set back, and the job finished since.
     }
   }
 
@@ -258,6 +242,15 @@ class UndoPlanner {
     return vanished_.contains(own) || (is_alike && !has_survived);
   }
 
+  // Whether the deleted znode has been back, and a client has deleted it again. It may be a job that is finished now.
+  // Clients create empty parents on demand, and any child of one has a conflict of its own.
+  [[nodiscard]] bool has_come_and_gone(const Node& node) const {
+    const NetChange& net = *node.net;
+    const bool has_returned = net.returned_zxid > (options_.is_open_ended ? 0 : net.last_zxid);
+    const bool is_parent = node.is_needed && node.target->data.empty();
+    return has_returned && !net.is_reaped && !is_parent;
+  }
+
   // Checks for conflicts before a missing znode is created again.
   void check_absent(Node& node) const {
     const NetChange& net = *node.net;
@@ -267,6 +260,8 @@ class UndoPlanner {
     const bool is_gone = net.left() != nullptr || (had_successor && is_disturbed_);
     if (is_gone && !net.is_reaped) {
       add_conflict(node, "a client has deleted it since");
+    } else if (has_come_and_gone(node)) {
+      add_conflict(node, repeated_conflict);
     } else if (!is_gone && may_be_finished(node)) {
       add_conflict(node, "a client has deleted a znode that may have taken its place");
     } else if (is_gone && !node.is_needed && !is_forced()) {
@@ -298,6 +293,7 @@ class UndoPlanner {
     if (const auto kept = options_.kept.find(node.path);
         kept != options_.kept.end() && node.present != nullptr && node.target != node.present) {
       keep(node, kept->second);
+      node.conflict = kept->second == only_copy_conflict ? kept->second : node.conflict;
     }
     if (node.parent == nullptr || !node.stays) {
       return;
@@ -374,10 +370,9 @@ class UndoPlanner {
   // One Node per changed path. The nodes point to each other, so the vector must never reallocate.
   std::vector<Node> nodes_;
   bool is_move_proven_ = false;
-  // Some znode is not as the scope has left it. If all are, as after the undo of the newer entries, then whatever
-  // happened in between is no conflict.
+  // Some znode is not as the scope has left it. If all are, as after the undo of the newer entries, then another
+  // znode that has had the same path in between is no conflict.
   bool is_disturbed_ = false;
-  bool has_parent_on_demand_ = false;
   // The znodes that the scope has created: those that still exist, and those that clients have deleted since.
   std::set<NameAndValue> surviving_;
   std::set<std::string_view> surviving_values_;

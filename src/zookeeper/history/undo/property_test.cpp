@@ -318,14 +318,7 @@ class UndoStory {
     if (!violation_.empty()) {
       return;
     }
-    // If every znode is again as the mistake left it, the history cannot tell a worker's deletes from those of an undo.
-    const bool is_warned = std::ranges::any_of(
-        undo.search().notes(), [](const std::string& note) { return note.contains("check that you want it back"); });
-    const bool is_as_left = std::ranges::all_of(stated, [&](const std::string& path) {
-      return server_.get(path) == mistake.left.at(path) || last_change(path).cause == zk::ChangeCause::cleanup;
-    });
-    expect(present || !finished_.contains(write.state->data) || (is_warned && is_as_left), "finished work returns",
-           write.path);
+    expect(present || !finished_.contains(write.state->data), "finished work returns", write.path);
     Model::State left = mistake.left.at(write.path);
     Model::State before = mistake.before.at(write.path);
     if (mistake.kind == "acl" && present) {
@@ -364,14 +357,16 @@ class UndoStory {
   // Returns the paths that the plan has reported.
   Paths run_offer(const Mistake& mistake, const Command& offer, bool is_clean) {
     std::optional<UndoRun> undo(std::in_place, server_, UndoRequest{.scope = offer});
-    if (undo->is_refused) {
+    const auto blames_job = [](const std::string& note) { return note.contains("/jobs/"); };
+    const auto is_copy = [](const UndoNote& note) { return note.reason == only_copy_conflict; };
+    if (std::ranges::any_of(undo->search().notes(), blames_job) &&
+        std::ranges::all_of(undo->search().plan().conflicts, is_copy)) {
+      // The application has finished a job just after a create, which looks like a move. The user knows better.
+      undo.emplace(server_, UndoRequest{.scope = offer, .on_conflict = OnConflict::force});
+    } else if (undo->is_refused) {
       expect(!is_clean, "a conflict without a cause", undo->reported.front());
       undo.emplace(server_, UndoRequest{.scope = offer, .on_conflict = OnConflict::skip});
       ++goals_["conflict"];
-    } else if (const zk::Result<void> complete = undo->search().check_complete();
-               !complete && complete.error().message.contains("/jobs/")) {
-      // The application has finished a job just after a create, which looks like a move. The user knows better.
-      undo.emplace(server_, UndoRequest{.scope = offer, .on_conflict = OnConflict::force});
     }
     const Paths stated = stated_by(offer);
     Writes replaced;

@@ -59,13 +59,19 @@ zk::Result<SessionReader::Coverage> SessionReader::read(const SessionSpans& sess
   if (!start) {
     return std::unexpected(start.error());
   }
+  return read_from(sessions, *start, through, only_deletes, visit);
+}
+
+zk::Result<SessionReader::Coverage> SessionReader::read_from(const SessionSpans& sessions, zk::Position start,
+                                                             std::int64_t through, bool only_deletes,
+                                                             const Visit& visit) const {
   Coverage coverage;
   std::size_t count = 0;
   zk::ChangeQuery query{
       .recursive = true, .with_data = only_deletes, .with_tokens = true, .only_deletes = only_deletes};
   for (std::vector<std::uint64_t>& tokens : token_lists(sessions)) {
     query.only_tokens = std::move(tokens);
-    for (query.from = *start; query.from->zxid <= through && !coverage.is_cut;) {
+    for (query.from = start; query.from->zxid <= through && !coverage.is_cut;) {
       zk::Result<zk::ChangePage> page = pages_(viewpoint_, query);
       if (!page) {
         return std::unexpected(page.error());
@@ -91,6 +97,32 @@ zk::Result<SessionReader::Coverage> SessionReader::read(const SessionSpans& sess
     }
   }
   return coverage;
+}
+
+zk::Result<SessionReader::Coverage> SessionReader::read_back(std::int64_t newest, bool only_deletes,
+                                                             const Visit& visit) const {
+  // A request takes up to 50 ms (H-403), and the console must finish a plan with two such searches within 10 s.
+  constexpr int requests_max = 64;
+  zk::ChangeQuery query{.recursive = true, .backwards = true, .from = zk::Position{newest + 1}};
+  query.with_data = query.with_tokens = true;
+  query.only_deletes = only_deletes;
+  for (int request = 0; request < requests_max; ++request) {
+    const zk::Result<zk::ChangePage> page = pages_(viewpoint_, query);
+    if (!page) {
+      return std::unexpected(page.error());
+    }
+    for (const zk::Change& change : page->changes) {
+      if (!only_deletes ||
+          (!change.after && change.cause == zk::ChangeCause::request && !is_ephemeral_change(change))) {
+        visit(change);
+      }
+    }
+    if (page->state == zk::ChangePage::State::at_end || page->next.zxid == 0 || page->next == query.from) {
+      return Coverage{};
+    }
+    query.from = page->next;
+  }
+  return Coverage{.is_cut = true};
 }
 
 }  // namespace quorate::history

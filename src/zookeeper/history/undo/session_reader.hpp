@@ -30,11 +30,13 @@ class SessionReader {
   // `only_deletes` they have their data. An unknown session stands for all. Errors: those of the PageSource.
   [[nodiscard]] zk::Result<Coverage> read(const SessionSpans& sessions, std::int64_t from_ms, std::int64_t through,
                                           bool only_deletes, const Visit& visit) const;
-  [[nodiscard]] SessionReader limited_to(std::size_t changes_max) const {
-    SessionReader limited = *this;
-    limited.changes_max_ = changes_max;
-    return limited;
-  }
+  // The same, from a position.
+  [[nodiscard]] zk::Result<Coverage> read_from(const SessionSpans& sessions, zk::Position start, std::int64_t through,
+                                               bool only_deletes, const Visit& visit) const;
+  // Visits the visible changes of all sessions with their data, from a zxid backwards. It ends after a fixed number of
+  // requests, because the history may be long. With `only_deletes`, it leaves out ephemeral znodes and the servers' own
+  // deletes. Errors: those of the PageSource.
+  [[nodiscard]] zk::Result<Coverage> read_back(std::int64_t newest, bool only_deletes, const Visit& visit) const;
   [[nodiscard]] const PageSource& pages() const { return pages_; }
 
  private:

@@ -167,7 +167,7 @@ TEST_F(UndoSituations, the_undo_of_a_deleted_release_leaves_its_equal_successor)
 TEST_F(UndoSituations, restoring_what_a_redeploy_has_dropped_keeps_the_new_values) {
   requests(ann, "-/m/old/x/deep -/m/old/x +/m/old/x:new");
   const Command restore = lines("/m").at(0).offers.restore.value();
-  requests(bob, "+/m/old/x/deep -/m/old/x/deep");  // An undo that was taken back.
+  requests(bob, "+/m/old/x/deep:other -/m/old/x/deep");  // A create that was undone.
   EXPECT_EQ(plan_of(restore), "+/m/old/x/deep");
   EXPECT_THAT(conflicts(), IsEmpty());
 }
@@ -181,7 +181,8 @@ TEST_F(UndoSituations, the_only_copy_stays_until_its_original_is_back) {
       server.time_ms += deletes_first ? 50'000 : 5'000'000;
       request(ann, deletes_first ? copy : "-/m/old/y");
       EXPECT_EQ(plan_of(offer("/other")), "") << copy;
-      EXPECT_THAT(search().check_complete().error().message, HasSubstr("such as /m/old/y"));
+      EXPECT_THAT(search().notes(), Contains(HasSubstr("such as /m/old/y")));
+      EXPECT_TRUE(undo->is_refused);
       EXPECT_NE(plan_of(offer("/other"), OnConflict::force), "");
       plan_of(offer("/m"));
       apply();
@@ -213,7 +214,8 @@ TEST_F(UndoSituations, a_copy_stays_until_the_original_that_another_session_has_
   const Command of_copy = offer("/m");
   request(bob, "-/m/old/y");
   EXPECT_EQ(plan_of(of_copy), "-/m/unrelated");
-  EXPECT_THAT(search().notes(), Contains(HasSubstr("another session has deleted, such as /m/old/y")));
+  EXPECT_THAT(search().notes(), Contains(HasSubstr("such as /m/old/y")));
+  EXPECT_THAT(conflicts(), ElementsAre("/m/n"));
   plan_of(offer("/m"));
   apply();
   EXPECT_EQ(plan_of(of_copy), "-/m/unrelated -/m/n");
@@ -226,7 +228,72 @@ TEST_F(UndoSituations, a_restore_is_taken_back_although_a_worker_deletes_an_equa
   apply();
   request(bob, "-/m/old/y");
   EXPECT_EQ(plan_of(offer("/other")), "-/other/job");
-  EXPECT_THAT(search().notes(), ElementsAre(HasSubstr("if it was moved, undo that delete too")));
+  EXPECT_THAT(search().notes(), IsEmpty());
+}
+
+TEST_F(UndoSituations, a_copy_with_the_same_name_or_value_is_a_conflict_whenever_the_original_was_deleted) {  // H-516
+  const ModelServer initial = server;
+  for (const std::string copy : {"+/other/y", "+/other/renamed:y", "+/other/y:converted", "+/other/y:", "+/other:y"}) {
+    for (const bool deletes_first : {false, true}) {
+      server = initial;
+      request(deletes_first ? bob : ann, deletes_first ? "-/m/old/y" : copy);
+      server.time_ms += 5'000'000;
+      request(deletes_first ? ann : bob, deletes_first ? copy : "-/m/old/y");
+      EXPECT_EQ(plan_of(offer("/other")), "") << copy;
+      EXPECT_TRUE(undo->is_refused) << copy;
+      plan_of(offer("/m"));
+      apply();
+      EXPECT_NE(plan_of(offer("/other")), "") << copy;
+    }
+  }
+}
+
+TEST_F(UndoSituations, a_znode_that_was_moved_away_and_back_is_a_copy) {  // H-516
+  request(4, "+/other/away:y");
+  request(5, "-/m/old/y");
+  request(6, "+/m/old/y");
+  request(7, "-/other/away");
+  plan_of(offer("/m"));
+  EXPECT_THAT(conflicts(), ElementsAre("/m/old/y"));
+}
+
+TEST_F(UndoSituations, common_names_and_values_and_moved_znodes_make_no_copy) {  // H-516
+  requests(4, "+/secret/on:true +/secret/gone:true +/secret/empty: +/secret/file:distinctive");
+  requests(bob, "-/secret/gone -/secret/empty +/m/file:distinctive -/secret/file");
+  for (int job = 0; job < 10; ++job) {
+    const std::string path = "/secret/job" + std::to_string(job);
+    request(bob, "+" + path + ":waiting-for-a-worker +" + path + "/state:" + std::to_string(job));
+    request(bob, "-" + path + "/state -" + path);
+  }
+  requests(ann, "+/other/flag:true +/other/blank: +/other/file:distinctive +/other/state:waiting-for-a-worker");
+  server.page_changes = 100;
+  EXPECT_EQ(plan_of(offer("/other")), "-/other/state -/other/flag -/other/file -/other/blank");
+}
+
+TEST_F(UndoSituations, an_interrupted_undo_of_equal_values_is_finished_by_a_second_run) {  // H-516
+  requests(ann, "+/other/a:distinctive +/other/b:distinctive");
+  const Command command = offer("/other");
+  request(bob, "-/other/b");
+  EXPECT_EQ(plan_of(command), "-/other/a");
+}
+
+TEST_F(UndoSituations, a_repeated_undo_is_a_conflict_once_a_client_has_used_what_it_restored) {  // H-512
+  const ModelServer initial = server;
+  const std::vector<std::pair<std::string, std::string>> stories{
+      {"-/m/old/y", "-/m/old/y"}, {"-/m/old/y", "=/m/old/y -/m/old/y"}, {"+/m/old/y:done", "+/m/old/y:done"}};
+  for (const auto& [mistake, work] : stories) {
+    server = initial;
+    request(ann, mistake);
+    const Command command = offer("/m");
+    plan_of(command);
+    apply();
+    requests(bob, work);
+    EXPECT_EQ(plan_of(command), "") << work;
+    EXPECT_THAT(conflicts(), ElementsAre("/m/old/y"));
+    EXPECT_NE(plan_of(command, OnConflict::force), "");
+    plan_of({.path = "/m", .to = start});
+    EXPECT_EQ(undo->is_refused, mistake.starts_with('-'));
+  }
 }
 
 TEST_F(UndoSituations, a_parent_that_a_client_has_created_on_demand_is_no_conflict) {
@@ -334,12 +401,11 @@ TEST_F(UndoSituations, a_job_that_was_changed_on_its_way_and_then_finished_does_
 TEST_F(UndoSituations, a_resubmitted_and_finished_job_is_a_conflict_and_an_undone_replacement_is_not) {
   requests(ann, "-/m/old/x/deep -/m/old/x");
   const Command command = offer("/m");
-  requests(bob, "+/m/old/x +/m/old/x/deep -/m/old/x/deep");
+  requests(bob, "+/m/old/x:newer +/m/old/x/deep:newer -/m/old/x/deep");
   EXPECT_EQ(plan_of(command), "");
-  EXPECT_THAT(conflicts(), ElementsAre("/m/old/x/deep"));
+  EXPECT_THAT(conflicts(), ElementsAre("/m/old/x", "/m/old/x/deep"));
   request(bob, "-/m/old/x");
   EXPECT_EQ(plan_of(command), "+/m/old/x +/m/old/x/deep");
-  EXPECT_THAT(search().notes(), Contains(HasSubstr("check that you want it back")));
 }
 
 TEST_F(UndoSituations, a_delete_with_a_long_pause_names_its_earlier_part) {

@@ -5,6 +5,7 @@
 
 #include "support/base/text.hpp"
 #include "zookeeper/history/undo/action_scope.hpp"
+#include "zookeeper/history/undo/moved_copies.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
 namespace quorate::history {
@@ -56,7 +57,8 @@ zk::Result<void> UndoSearch::make_plan() {
                       .moved_to = scope().moved_to,
                       .server_path = source_.server_path,
                       .on_conflict = request_.on_conflict,
-                      .deletes_through = scope().only == zk::ChangeType::deleted ? scope().through.value_or(0) : 0};
+                      .deletes_through = scope().only == zk::ChangeType::deleted ? scope().through.value_or(0) : 0,
+                      .is_open_ended = !scope().through};
   for (const std::string_view path : reader_->above_exclusions()) {
     if (has_hidden_children(path)) {
       options.kept[path] = "history.exclude covers a path below it";
@@ -70,27 +72,32 @@ zk::Result<void> UndoSearch::make_plan() {
   if (!copies) {
     return std::unexpected(copies.error());
   }
-  const auto keep = [&](const OnlyCopies& found, const char* reason) {
-    for (const std::string_view path : found.paths) {
-      options.kept[path] = reason;
+  const auto keep = [&](const OnlyCopies& found) {
+    if (found.paths.empty()) {
+      return;
     }
-    if (!found.paths.empty()) {
-      only_copies_ = only_copies_.paths.empty() ? found : only_copies_;
-      plan_ = plan_undo(reader_->changes(), options);
+    for (const std::string_view path : found.paths) {
+      options.kept[path] = found.original.empty() ? "it may be the only copy of a znode that the session has deleted"
+                                                  : only_copy_conflict;
+    }
+    plan_ = plan_undo(reader_->changes(), options);
+    if (found.original.empty()) {
+      copy_of_unseen_ = found.paths.back();
+      notes_.insert(check_complete().error().message);
+    } else {
+      notes_.insert(std::string(found.paths.back()) +
+                    " stays, because it may be the only copy of what was deleted, such as " + found.original +
+                    "; undo that delete first, or use --force if you need neither");
     }
   };
-  keep(*copies, "it may be the only copy of a znode that the session has deleted");
-  zk::Result<ForeignCopies> foreign = find_foreign_copies(*reader_, sessions_, plan_);
-  if (!foreign) {
-    return std::unexpected(foreign.error());
+  keep(*copies);
+  const zk::Result<MovedCopies> moved = find_moved_copies(*reader_, sessions_, plan_);
+  if (!moved) {
+    return std::unexpected(moved.error());
   }
-  foreign->moved.is_foreign = true;
-  keep(foreign->moved, "it may be the only copy of a znode that another session has deleted");
-  std::erase_if(foreign->similar.paths, [&options](std::string_view path) { return options.kept.contains(path); });
-  if (const OnlyCopies& similar = foreign->similar; !similar.paths.empty()) {
-    notes_.insert("this deletes " + std::string(similar.paths.back()) +
-                  ", which may be the only copy of what another session has deleted, such as " + similar.original +
-                  "; if it was moved, undo that delete too");
+  keep(moved->copies);
+  if (moved->is_cut && moved->copies.paths.empty()) {
+    notes_.insert("the history has too many deletes to compare them all with the znodes of this plan");
   }
   return {};
 }
@@ -106,16 +113,12 @@ bool UndoSearch::has_hidden_children(std::string_view path) const {
 }
 
 zk::Result<void> UndoSearch::check_complete() const {
-  if (!only_copies_.paths.empty()) {
-    const std::string kept = std::string(only_copies_.paths.back()) + " stays, because it may be the only copy of ";
-    if (!only_copies_.original.empty()) {
-      return zk::error(zk::Code::bad_version, kept + (only_copies_.is_foreign ? "what another" : "what the") +
-                                                  " session has deleted, such as " + only_copies_.original +
-                                                  "; undo that delete first, or use --force if you need neither");
-    }
-    return zk::error(zk::Code::no_auth,
-                     kept + "a deleted znode that is hidden by an ACL, history.exclude, a chroot or a gap; " +
-                         "--force deletes it, so check first that you do not need it");
+  if (!copy_of_unseen_.empty()) {
+    return zk::error(
+        zk::Code::no_auth,
+        std::string(copy_of_unseen_) +
+            " stays, because it may be the only copy of a deleted znode that is hidden by an ACL, history.exclude, a "
+            "chroot or a gap; --force deletes it, so check first that you do not need it");
   }
   const bool may_lack_changes = reader_->has_hidden() && !reader_->has_exclusion() &&
                                 (!scope().through || surroundings_.has_unseen_in_range || reader_->sessions().empty());
@@ -182,21 +185,10 @@ void UndoSearch::note_limits_of_view() {
 }
 
 void UndoSearch::note_risks_of_plan() {
-  if (!only_copies_.paths.empty()) {
-    notes_.insert(check_complete().error().message);
-  }
   const auto is_quota = [this](const auto& each) { return is_within(each.path, source_.server_path + "/quota"); };
   if (!source_.server_path.empty() &&
       (std::ranges::any_of(surroundings_.left_out, is_quota) || std::ranges::any_of(plan_.left_alone, is_quota))) {
     notes_.insert("quotas are not moved back; correct them with delquota and setquota in quorate shell");
-  }
-  const auto returning = std::ranges::find_if(plan_.writes, [this](const UndoAction& each) {
-    const NetChange& net = reader_->changes().paths().find(each.path)->second;
-    return each.present == nullptr && is_net_delete(net) && net.is_contested && !net.after && !net.is_reaped;
-  });
-  if (returning != plan_.writes.end()) {
-    notes_.insert(std::string(returning->path) +
-                  " has been created and deleted again since; unless an undo did that, check that you want it back");
   }
   if (const std::string obstacle = obstacle_to_taking_back(plan_); !obstacle.empty()) {
     notes_.insert("no command will take all of this undo back: " + obstacle);

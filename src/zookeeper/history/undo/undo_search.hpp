@@ -41,8 +41,7 @@ class UndoSearch {
   [[nodiscard]] const UndoScope& scope() const { return reader_->scope(); }
   [[nodiscard]] const UndoPlan& plan() const { return plan_; }
   [[nodiscard]] Remainder remainder() const { return remainder_of(*reader_, plan_); }
-  // Fails with no_auth if the plan omits a part of the scope because something is hidden, and with bad_version if it
-  // keeps what may be the only copy of a visible znode.
+  // Fails with no_auth if the plan omits a part of the scope because something is hidden.
   [[nodiscard]] zk::Result<void> check_complete() const;
   [[nodiscard]] const Surroundings& surroundings() const { return surroundings_; }
   // What the user should know before applying the plan.
@@ -61,7 +60,7 @@ class UndoSearch {
   SessionReader sessions_;
   std::optional<ScopeReader> reader_;
   UndoPlan plan_;
-  OnlyCopies only_copies_;
+  std::string_view copy_of_unseen_;  // A znode that stays, because it may be the only copy of a hidden one.
   Surroundings surroundings_;
   std::set<std::string> notes_;
 };
