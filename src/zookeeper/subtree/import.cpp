@@ -317,7 +317,8 @@ void Import::take_back_grants(zk::Error failure) {
               "some ACLs may still have a temporary entry; write the znodes again as their owner, and overwrite them");
         }
         finish(std::unexpected(std::move(failure)));
-      });
+      },
+      [this](std::size_t at) { return cleaned_[at]->target->data.size(); });
 }
 
 Import::Counts Import::counts() const {
