@@ -117,6 +117,8 @@ def any_sasl_user(site):
         same(anonymous.create("/staff", acl=only("anyone")).error, 0, "create")
         same([each.get("/staff").error for each in (ann, bob, anonymous)], [0, 0, NO_AUTH], "reads")
         same([each.set("/staff", b"").error for each in (ann, bob, anonymous)], [0, 0, NO_AUTH], "writes")
+        said = site.run("access", "check", "sasl:ann", "/staff", "--server", members.hosts(), "--auth", "super:secret")
+        check("read: yes, write: yes" in said, said)
         same(ann.create("/staff/own", acl=[(protocol.ALL, "auth", "")]).error, 0, "a create for its creator alone")
         same([each.get("/staff/own").error for each in (ann, bob)], [0, NO_AUTH], "reads of that znode")
         same(sorted(ann.call(WHO_AM_I).body[0]), [("ip", "127.0.0.1"), ("sasl", "ann")], "whoAmI")

@@ -6,21 +6,45 @@ import { usePoll } from "../shell/api";
 import { count } from "../shell/format";
 import { useLogin } from "../shell/login";
 import { link, navigate, useRoute } from "../shell/route";
-import { visibleName } from "../shell/visible";
+import { visibleMessage, visibleName } from "../shell/visible";
 import { ErrorNotice } from "../shell/widgets";
 
 const KIND_NAMES = { revoked: "Revoked", operator: "Operator", closed: "Closed", read: "May read", write: "May write" };
 const ROWS_MAX = 500;
 
+const ACTIONS = {
+  read: "read",
+  write: "write",
+  create: "create children",
+  delete: "delete children",
+  admin: "change the ACL",
+};
+
 function Decision({ identity, path }: { identity: string; path: string }): JSX.Element {
   const { data, error } = usePoll("access/check", { identity, path }, 5000);
   if (!data) return <ErrorNotice error={error} />;
+  // Whoever creates a znode chooses its value and its ACL, so for a missing one that is the only write.
+  const actions = data.exists === false ? { read: "read", create: "create it" } : ACTIONS;
   return (
-    <p role="status">
-      <span class={data.read ? "badge good" : "badge warn"}>{data.read ? "May read" : "May not read"}</span>{" "}
-      <span class={data.write ? "badge good" : "badge warn"}>{data.write ? "May write" : "May not write"}</span>{" "}
-      {data.reason}
-    </p>
+    <div role="status" class="stack">
+      <p>
+        {Object.entries(actions).map(([permission, action]) => {
+          const answer = data[permission as keyof typeof ACTIONS];
+          return (
+            <>
+              {answer === null ? (
+                <span class="badge accent">Depends: {action}</span>
+              ) : (
+                <span class={answer ? "badge good" : "badge warn"}>
+                  {answer ? "May" : "May not"} {action}
+                </span>
+              )}{" "}
+            </>
+          );
+        })}
+      </p>
+      <p>{visibleMessage(data.reason)}</p>
+    </div>
   );
 }
 

@@ -137,12 +137,28 @@ std::string_view doubt_about(const tree::AccessRule& rule) {
 }
 
 std::string decision_text(const Json& decision) {
-  const bool reads = reports::member_of(decision, "read") == true;
-  const bool writes = reports::member_of(decision, "write") == true;
-  return fmt::format(
-      "{} may {} {}. {}", text_at(decision, "identity"),
-      reads ? (writes ? "read and write" : "only read") : (writes ? "only write" : "neither read nor write"),
-      name_for_stdout(text_at(decision, "path")), text_at(decision, "reason"));
+  const auto allows = [&decision](const char* key) { return reports::member_of(decision, key) == true; };
+  const auto denies = [&decision](const char* key) { return reports::member_of(decision, key) == false; };
+  const bool has_no_others = !allows("create") && !allows("delete") && !allows("admin");
+  const char* const rights = denies("read") && denies("write")   ? "may neither read nor write"
+                             : allows("read") && allows("write") ? "may read and write"
+                             : allows("read")  ? (denies("write") && has_no_others ? "may only read" : "may read")
+                             : allows("write") ? (denies("read") && has_no_others ? "may only write" : "may write")
+                                               : "may have access to";
+  return fmt::format("{} {} {}. {}", text_at(decision, "identity"), rights, name_for_stdout(text_at(decision, "path")),
+                     text_at(decision, "reason"));
+}
+
+// A server of 0.7.0 answers only for reading and writing.
+std::string permissions_text(const Json& decision) {
+  std::string text;
+  for (const char* key : {"read", "write", "create", "delete", "admin"}) {
+    if (decision.contains(key)) {
+      const Json& answer = reports::member_of(decision, key);
+      append_item(text, fmt::format("{}: {}", key, answer.is_null() ? "depends" : answer == true ? "yes" : "no"), ", ");
+    }
+  }
+  return text;
 }
 
 void print_json(const Json& json) {
@@ -297,6 +313,7 @@ int run_check(const AccessOptions& options) {
       print_json(*decision);
     } else {
       print_line(decision_text(*decision));
+      print_line(permissions_text(*decision));
     }
     return {};
   });

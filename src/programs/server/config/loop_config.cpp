@@ -131,6 +131,7 @@ replica::Owners owners_of(const Config& config) {
   for (const std::string& user : config.sasl ? config.sasl->super_users : std::vector<std::string>()) {
     add(owners.super_users, "sasl", user);
   }
+  owners.sasl_permit = config.sasl ? config.sasl->identity_of("").permit : "";
   if (config.client_tls) {
     for (const auto& own : net::tls::name_leaves(auth::load_key_store(config.client_tls->tls.key_store).value_or(""))) {
       add(owners.servers, "x509", own.subject);

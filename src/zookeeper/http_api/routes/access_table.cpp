@@ -33,8 +33,13 @@ AccessRules
 AccessDecision
   identity            string
   path                string
-  read                boolean        By the grants, and by the ACL if the znode exists.
-  write               boolean
+  exists              boolean?       Null if the grants hide that from the caller.
+  read                boolean?       Each of the five permissions is null if it depends.
+  write               boolean?       For a missing znode, this and the next three say whether it may be created.
+  create              boolean?       Create children.
+  delete              boolean?       Delete children.
+  admin               boolean?       Change the ACL.
+  depends_on          address|password[]
   reason              string
 WholeAcl +ReadPoint
   stat                Stat

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <utility>
-#include <vector>
 
 #include "support/base/json_writer.hpp"
 #include "support/base/text.hpp"
+#include "zookeeper/replica/common/access_check.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
 #include "zookeeper/tree/common/path.hpp"
 
@@ -22,47 +22,6 @@ std::string list_rules(const tree::AccessTable& access) {
     json.end();
   });
   return json.finish();
-}
-
-std::string explain_grants(const tree::Tree& tree, tree::CredentialsView login, std::string_view path) {
-  const tree::AccessTable& access = tree.access();
-  if (access.is_revoked(login)) {
-    return "The identity is revoked, so it cannot log in.";
-  }
-  if (access.is_operator(login)) {
-    return "The identity is an operator, so neither grants nor ACLs limit it.";
-  }
-  if (path.starts_with("/zookeeper/quota/")) {
-    return "A quota needs the grant of its subtree. Changing it also needs that of its own path, if that is guarded.";
-  }
-  if (const std::optional<tree::AccessRule> grant = access.grant_for(login, path)) {
-    return std::string("The grant for ") + public_name(grant->identity) + " to " + std::string(name_of(grant->kind)) +
-           " at " + std::string(grant->target) + " applies.";
-  }
-  const std::string guard(access.guard_of(path));
-  if (guard.empty()) {
-    return "The path is not guarded, so only ACLs protect it.";
-  }
-  return tree.permits(login, path, tree::Right::read)
-             ? "Every client may read this path."
-             : "The subtree " + guard + " is guarded, and the identity has no grant at this path or above it.";
-}
-
-std::string explain_decision(const tree::Tree& tree, tree::CredentialsView login, const wire::AccessQuery& query) {
-  const std::optional<tree::ZnodeView> znode = tree.find(query.target);
-  std::string reason = explain_grants(tree, login, query.target);
-  JsonWriter json = json_line();
-  json.field("identity", public_name(query.identity)).field("path", query.target);
-  for (const auto& [key, permission] :
-       {std::pair("read", tree::permission::read), {"write", tree::permission::write}}) {
-    const bool is_granted = tree.permits(login, query.target, tree::right_for(permission));
-    const bool is_allowed = !znode || tree.allows(znode->acl, permission, login);
-    if (is_granted && !is_allowed) {
-      reason.append(" The ACL of the znode does not let this identity ").append(key).append(".");
-    }
-    json.field(key, is_granted && is_allowed);
-  }
-  return json.field("reason", reason).finish();
 }
 
 // Whether the common name or the principal's instance is the host of a member.
@@ -97,22 +56,7 @@ std::expected<std::string, tree::Status> report_access(const tree::Tree& tree, t
   if (!tree::is_valid_path(query.target) || (!is_login(query.identity) && query.identity != tree::anyone)) {
     return std::unexpected(tree::Status::bad_arguments);
   }
-  std::vector<tree::Identity> login{is_operator ? query.identity : *own};
-  if (is_operator && std::ranges::count(owners.super_users, public_name(query.identity)) > 0) {
-    login.push_back({.scheme = "super", .id = ""});
-  } else if (is_operator) {
-    // No listing shows a hash, so a user's name stands for the passwords that still work.
-    for (const tree::AccessRule& rule : access.rules_of(query.identity)) {
-      if (login.size() > 1 && access.is_revoked(tree::CredentialsView(login).last(1))) {
-        login.pop_back();
-      }
-      if (std::ranges::count(login, rule.identity) == 0 &&
-          (login.size() == 1 || !access.is_revoked({&rule.identity, 1}))) {
-        login.push_back(rule.identity);
-      }
-    }
-  }
-  return explain_decision(tree, login, query);
+  return check_access(tree, caller, own == caller.end() ? nullptr : &*own, query, owners);
 }
 
 tree::Status admit_access_change(const tree::Tree& tree, tree::CredentialsView caller, const tree::AccessChange& change,

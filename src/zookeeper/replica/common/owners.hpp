@@ -9,6 +9,7 @@ namespace quorate::replica {
 struct Owners {
   std::vector<std::string> super_users = {};
   std::vector<std::string> servers = {};  // The subjects of this server's own certificates.
+  std::string sasl_permit = {};           // The credential that letAnySaslUserDoX adds to every SASL login, or empty.
 };
 
 }  // namespace quorate::replica
