@@ -78,6 +78,28 @@ void Destination::read_existing() {
       }));
 }
 
+// No request can turn an existing znode into a container or give it a TTL (U-308). The reverse is no conflict, because
+// a dump of ZooKeeper shows all such znodes as persistent.
+zk::Result<void> Destination::check_kind(const PlannedZnode& znode, const client::WholeZnode& found) {
+  const zk::ZnodeImage& target = *znode.target;
+  const bool is_container = target.kind == zk::ZnodeKind::container;
+  if ((!is_container && target.kind != zk::ZnodeKind::ttl) ||
+      (found.is_container == is_container && found.ttl_ms == target.ttl_ms)) {
+    return {};
+  }
+  if (!context_.knows_kinds()) {
+    if (!std::exchange(has_unknown_kind_, true)) {
+      context_.host().warn("existing znodes such as " + std::string(znode.path) +
+                           " keep their kind. Only Quorate shows whether they are containers or have a TTL");
+    }
+    return {};
+  }
+  return zk::error(zk::Code::node_exists,
+                   std::string(znode.path) + " exists, and cannot " +
+                       (is_container ? "become a container" : "get a TTL of " + std::to_string(target.ttl_ms) + " ms") +
+                       ", so nothing was written. Delete it first, or choose another destination");
+}
+
 zk::Result<void> Destination::take_existing(std::size_t position, zk::Result<client::WholeZnode> found) {
   context_.host().advance();
   if (!found) {
@@ -85,6 +107,9 @@ zk::Result<void> Destination::take_existing(std::size_t position, zk::Result<cli
   }
   PlannedZnode& znode = plan_.writes[position];
   const zk::ZnodeImage& target = *znode.target;
+  if (zk::Result<void> kept = check_kind(znode, *found); !kept) {
+    return kept;
+  }
   znode.sets_data = found->data.bytes != target.data;
   znode.sets_acl = !target.acl.empty() && found->acl != target.acl;
   if (znode.sets_acl && history::has_hidden_hash(found->acl)) {

@@ -57,6 +57,7 @@ class Destination : Machine<void> {
  private:
   void find_parent(std::string path);
   void read_existing();
+  zk::Result<void> check_kind(const PlannedZnode& znode, const client::WholeZnode& found);
   zk::Result<void> take_existing(std::size_t position, zk::Result<client::WholeZnode> found);
   zk::Result<void> complete_plan();
   void inherit_acls(std::size_t from);
@@ -67,6 +68,7 @@ class Destination : Machine<void> {
   std::size_t missing_parents_ = 0;
   bool has_root_ = false;
   bool is_root_blank_ = false;
+  bool has_unknown_kind_ = false;
   Plan plan_;
   std::deque<zk::ZnodeImage> present_;  // The znodes that already exist, without their data.
   std::vector<bool> inherits_acl_;

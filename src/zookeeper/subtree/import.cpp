@@ -94,31 +94,35 @@ void Import::begin_trials() {
                         if (!can_try_ && creates) {
                           finish(zk::error(code, excerpt(place) + " cannot be created, so nothing was written"));
                         } else {
-                          try_ttls();
+                          try_kind(zk::ZnodeKind::ttl);
                         }
                       }));
 }
 
-void Import::try_ttls() {
-  const auto is_new_with_ttl = [](const PlannedZnode& znode) {
-    return znode.present == nullptr && znode.target->kind == zk::ZnodeKind::ttl;
-  };
-  const auto count = static_cast<std::size_t>(std::ranges::count_if(destination_.plan().writes, is_new_with_ttl));
-  if (count == 0) {
-    try_acls();
+// Tries TTL znodes and then containers, if the import creates any. A server may lack either kind (U-308).
+void Import::try_kind(zk::ZnodeKind kind) {
+  const bool is_ttl = kind == zk::ZnodeKind::ttl;
+  const auto go_on = [this, is_ttl] { is_ttl ? try_kind(zk::ZnodeKind::container) : try_acls(); };
+  const std::vector<PlannedZnode>& writes = destination_.plan().writes;
+  const auto first = std::ranges::find_if(
+      writes, [kind](const PlannedZnode& znode) { return znode.present == nullptr && znode.target->kind == kind; });
+  if (first == writes.end()) {
+    go_on();
     return;
   }
-  trials_->try_create({.mode = zk::CreateMode::persistent_ttl, .ttl = zk::Duration(1000)},
-                      then([this, count](zk::Code code) {
-                        lost_ttls_ = code == zk::Code::unimplemented ? count : 0;
-                        for (zk::ZnodeImage& image : std::views::values(destination_.znodes())) {
-                          if (lost_ttls_ > 0 && image.kind == zk::ZnodeKind::ttl) {
-                            image.kind = zk::ZnodeKind::persistent;
-                            image.ttl_ms = 0;
-                          }
-                        }
-                        try_acls();
-                      }));
+  const zk::CreateOptions how{.mode = is_ttl ? zk::CreateMode::persistent_ttl : zk::CreateMode::container,
+                              .ttl = zk::Duration(is_ttl ? 1000 : 0)};
+  trials_->try_create(
+      how, then([this, is_ttl, go_on, path = first->path](zk::Code code) {
+        if (code != zk::Code::unimplemented) {
+          go_on();
+          return;
+        }
+        finish(zk::error(code, excerpt(path) +
+                                   (is_ttl ? " has a TTL, which needs extendedTypesEnabled=true on the servers"
+                                           : " is a container, which this server cannot create") +
+                                   ", so nothing was written"));
+      }));
 }
 
 void Import::try_acls() {
@@ -244,10 +248,6 @@ void Import::warn_of_losses() {
     context_.host().warn("sequence counters that could not be restored: " + std::to_string(low_counters_) + ". " +
                          first_low_counter_ + ". Raising a counter " +
                          (context_.has_counters() ? "needs the admin permission" : "needs a Quorate server"));
-  }
-  if (lost_ttls_ > 0) {
-    context_.host().warn("TTL znodes that became persistent, because extendedTypesEnabled is off on the servers: " +
-                         std::to_string(lost_ttls_));
   }
 }
 

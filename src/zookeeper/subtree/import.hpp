@@ -28,13 +28,13 @@ class Import : Machine<void> {
   Import(Context& context, history::Subtree znodes, ImportOptions options);
 
   // Plans and checks the writes without changing any znode. Call Context::prepare() first. Fails with the errors of
-  // Destination, AclTrials and StepWriter::pack().
+  // Destination, AclTrials and StepWriter::pack(), and with unimplemented for a kind of znode that the server lacks.
   void prepare(zk::Callback<void> done);
   // Sends the writes, and fails with the errors of StepWriter::write(). After a failure, the temporary ACL entries are
   // removed. Znodes that were created with such an entry are deleted with their descendants, because their final ACLs
   // would keep the same user from retrying the import.
   void write(zk::Callback<void> done);
-  // Warns the host about counters and TTLs that could not be preserved. write() calls this itself.
+  // Warns the host about counters that could not be preserved. write() calls this itself.
   void warn_of_losses();
 
   // These are valid after prepare().
@@ -55,7 +55,7 @@ class Import : Machine<void> {
   [[nodiscard]] bool gets_own_acl(std::size_t position) const;
   void adjust_stats();
   void begin_trials();
-  void try_ttls();
+  void try_kind(zk::ZnodeKind kind);
   void try_acls();
   void check_server();
   void try_counters();
@@ -78,7 +78,6 @@ class Import : Machine<void> {
   std::vector<const PlannedZnode*> cleaned_;  // The znodes that the current clean-up step works on.
   std::size_t low_counters_ = 0;
   std::string first_low_counter_;  // A message about the first counter that cannot be restored.
-  std::size_t lost_ttls_ = 0;
 };
 
 }  // namespace quorate::subtree
