@@ -56,7 +56,7 @@ enum class Code : std::int32_t {
   lost = -1007,             // A recipe no longer holds what it held.
   bad_data = -1008,         // A znode does not hold what a recipe expects.
   limit_reached = -1009,    // A recipe ran into one of its stated limits.
-  history_gap = -1010,      // No server has the changes that were asked for.
+  history_gap = -1010,      // No server that was asked has the changes.
 };
 
 // What a failed call did to the data.

@@ -42,7 +42,7 @@ class ChangeFeed {
   ~ChangeFeed();
 
   // Waits for the next changes. A timeout of 0 means Options::call_timeout. After an error nothing is lost, and it can
-  // be called again. Errors: deadline_exceeded (nothing has changed), history_gap (no server has the next changes,
+  // be called again. Errors: deadline_exceeded (nothing has changed), history_gap (its servers lack the next changes,
   // they hold values that were removed before this remote session began, or the position is another cluster's),
   // unimplemented (no server keeps history), bad_arguments, and the session's end.
   Result<ChangeBatch> next(Duration timeout = {});

@@ -54,11 +54,12 @@ struct PastSubtree {
 };
 
 // Reads `path` and the znodes below it as they were at one moment, also while others write. With the default Moment it
-// is a consistent snapshot of the present. It needs Quorate's history (docs/history.md), and takes longer the more has
-// changed since. If the client's server lacks some changes, it opens sessions with the other Options::servers.
-// Errors: no_node (there was none then), history_gap (the history does not reach back that far), no_auth (an ACL or
-// history.exclude hides a znode or a change), limit_reached (max_bytes), bad_arguments (the zxid is in the future),
-// unimplemented (ZooKeeper, or history is off).
+// is a consistent snapshot of the present. The past needs Quorate's history (docs/history.md), and takes longer the
+// more has changed since. Without a history, the present is read until two passes agree. If the client's server lacks
+// some changes, it opens sessions with the other Options::servers. Errors: no_node (there was none then), history_gap
+// (the history does not reach back that far), no_auth (an ACL or history.exclude hides a znode or a change),
+// limit_reached (max_bytes), bad_arguments (the zxid is in the future), unimplemented (the past on ZooKeeper, or with
+// the history off), bad_version (no two passes agreed).
 [[nodiscard]] Result<PastSubtree> read_subtree_at(Client& client, std::string_view path, const Moment& moment = {},
                                                   const PastOptions& options = {});
 // The same for one znode.

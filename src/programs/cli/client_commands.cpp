@@ -22,6 +22,8 @@ namespace quorate::cli {
 
 namespace {
 
+constexpr const char* inconsistent_help = "Accept znodes that were read at different moments";
+
 // Declares one of the commands of znodes/commands.hpp, with the flags that they all have.
 class ZnodeCommand {
  public:
@@ -150,6 +152,7 @@ void add_editing_commands(CLI::App& app, int& exit_code) {
   cp.flag("--no-counters", &Arguments::no_counters, "Do not raise sequence counters");
   mv.flag("--no-counters", &Arguments::no_counters, "Do not raise sequence counters");
   cp.flag("-r,-R,--recursive", &Arguments::recursive, "Copy everything below it too");
+  cp.flag("--allow-inconsistent", &Arguments::allow_inconsistent, inconsistent_help);
   cp.flag("--overwrite", &Arguments::overwrite, "Replace the data and ACLs of existing znodes");
 }
 
@@ -212,6 +215,7 @@ void add_history_commands(CLI::App& app, int& exit_code) {
   diff.text("from", &Arguments::from, "POINT", "A zxid, a time, or an age such as 10m");
   diff.text("to", &Arguments::to, "POINT", "The later point. Default: now");
   diff.backup("Compare this file of quorate backup with the cluster, now or at one point");
+  diff.flag("--allow-inconsistent", &Arguments::allow_inconsistent, inconsistent_help)->needs("--backup");
 
   ZnodeCommand undo(app, exit_code, "undo", run_undo,
                     "Undo an entry of the history, or go back to a point. Without --yes, only show the plan");
@@ -246,6 +250,7 @@ void add_subtree_and_recipe_commands(CLI::App& app, int& exit_code) {
   dump.path("Root of the subtree")->required();
   dump.flag("--no-acl", &Arguments::no_acl, "Leave out the ACLs");
   dump.flag("--keep-stats", &Arguments::keep_stats, "Add versions, times and czxids, for load --keep-stats");
+  dump.flag("--allow-inconsistent", &Arguments::allow_inconsistent, inconsistent_help);
   dump.past();
 
   ZnodeCommand load(app, exit_code, "load", znodes::run_load, "Create a subtree from the output of dump");

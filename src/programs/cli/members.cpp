@@ -16,6 +16,7 @@
 
 #include "programs/cli/commands.hpp"
 #include "programs/cli/connect/flags.hpp"
+#include "programs/cli/connect/member_addresses.hpp"
 #include "programs/cli/connect/outage.hpp"
 #include "programs/cli/connect/reconfig.hpp"
 #include "programs/cli/connect/terminal.hpp"
@@ -312,15 +313,13 @@ int promote(const Target& target, std::uint64_t id) {
   });
 }
 
-// Returns the client addresses of all members, or only of member `id`. Members without a client port in their server
-// line are skipped. Server lines list the plaintext port, so if the target uses TLS, a port is returned only if it also
-// answers over TLS.
-std::vector<client::Destination> addresses_in(const Target& target, const std::string& members,
-                                              std::optional<std::uint64_t> id) {
+// Returns the client addresses of member `id`, or none if its server line has no client port. Server lines list the
+// plaintext port, so if the target uses TLS, a port is returned only if it also answers over TLS.
+std::vector<client::Destination> addresses_in(const Target& target, const std::string& members, std::uint64_t id) {
   std::vector<client::Destination> found;
   for (const std::string_view line : split(members, '\n')) {
     const auto member = formats::parse_server_line(line);
-    if (member && member->has_client && member->id == id.value_or(member->id)) {
+    if (member && member->has_client && member->id == id) {
       const std::string& host = formats::host_for_clients(*member);
       std::ranges::move(target.destinations(host_and_port(host, member->client_port)), std::back_inserter(found));
     }
@@ -375,10 +374,42 @@ int check(const Target& target, const std::string& members) {
                    "4lw.commands.whitelist");
 }
 
+// Returns the id of the leader after a transfer from `former`. That server is asked first, because the new leader may
+// be out of the command's reach. No other follower is believed, because it may not have heard of `former` yet.
+std::optional<std::uint64_t> leader_after(const Leader& former, const std::vector<client::Destination>& servers) {
+  const std::string clid = ask_word(former.server, "clid");
+  if (const auto named = parse_number<std::uint64_t>(trimmed(value_after(clid, "leaderId=")))) {
+    return named;
+  }
+  return find_leader(servers).and_then([](const Leader& leader) { return leader.number; });
+}
+
+int await_leader(std::uint64_t id, const Leader& former, const std::vector<client::Destination>& servers) {
+  net::Poller pause;
+  std::vector<net::Ready> ready;
+  std::optional<std::uint64_t> leader;
+  const MonoTime end = after_ms(net::monotonic_now(), transfer_ms);
+  for (bool is_late = false; !is_late && leader != id;) {
+    const MonoTime now = net::monotonic_now();
+    is_late = now >= end;
+    pause.wait(now, after_ms(now, look_ms), ready);
+    leader = leader_after(former, servers);
+  }
+  if (leader == id) {
+    std::fputs(fmt::format("server {} is the leader\n", id).c_str(), stdout);
+    return 0;
+  }
+  return complain(leader ? fmt::format("server {} did not become the leader, which is server {}: check that it is a "
+                                       "voting member and is running, and that its weight is not 0",
+                                       id, *leader)
+                         : fmt::format("it is not known whether server {} has become the leader, because no server "
+                                       "that answers names one; list all members with --servers",
+                                       id));
+}
+
 int transfer(const Target& target, std::uint64_t id, const std::string& members) {
   std::vector<client::Destination> servers = target.destinations(target.cluster.hosts());
-  std::ranges::move(addresses_in(target, members, std::nullopt), std::back_inserter(servers));
-  const std::vector<client::Destination> wanted = addresses_in(target, members, id);
+  std::ranges::move(find_members(target.cluster.client_options(), members), std::back_inserter(servers));
   const std::optional<Leader> former = find_leader(servers);
   if (!former) {
     return complain("no server reports being the leader; list all members with --servers");
@@ -393,34 +424,9 @@ int transfer(const Target& target, std::uint64_t id, const std::string& members)
   }
   const zk::Result<void> ordered = session->add_auth({std::string(replica::lead_scheme), std::to_string(id)});
   session->close();
-  if (!ordered) {
-    return complain(explain(ordered.error()));
-  }
-  // If the wanted server has no known client address and the leader does not report its id, any change of leader counts
-  // as success.
-  const auto is_it = [&](const Leader& leader) {
-    return !wanted.empty() || (leader.number ? leader.number == id : leader.server.address != place.address);
-  };
-  net::Poller pause;
-  std::vector<net::Ready> ready;
-  const MonoTime end = after_ms(net::monotonic_now(), transfer_ms);
-  while (net::monotonic_now() < end) {
-    const MonoTime asked = net::monotonic_now();
-    pause.wait(asked, after_ms(asked, look_ms), ready);
-    const std::optional<Leader> now = find_leader(wanted.empty() ? servers : wanted);
-    if (now && is_it(*now)) {
-      std::fputs(fmt::format("server {} is the leader\n", id).c_str(), stdout);
-      return 0;
-    }
-  }
-  return complain(
-      wanted.empty() && !former->number
-          ? fmt::format("cannot confirm that server {} is the leader: its server line has no client port, and conf is "
-                        "not in 4lw.commands.whitelist",
-                        id)
-          : fmt::format("server {} did not become the leader: check that it is a voting member and is running, and "
-                        "that its weight is not 0",
-                        id));
+  // The transfer may have begun although its reply was lost.
+  return ordered || ordered.error().is_transient() ? await_leader(id, *former, servers)
+                                                   : complain(explain(ordered.error()));
 }
 
 }  // namespace

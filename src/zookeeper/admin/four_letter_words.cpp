@@ -39,11 +39,18 @@ std::string_view read_only_text(const ServerStatus& server) {
   return server.refuses_writes() ? "ro" : "rw";
 }
 
+// `quorate members transfer` learns its outcome from this line, also if it cannot reach the new leader.
+std::string leader_line(const ServerStatus& server) {
+  const NodeId leader = server.ensemble ? server.ensemble->leader_id : NodeId{};
+  return leader == NodeId{} ? "" : fmt::format("leaderId={}\n", raw(leader));
+}
+
 std::string show(Word word, const Snapshot& snapshot) {
   switch (word) {
     case Word::clid:
       // The id comes last, where the scripts of earlier releases look for it.
-      return format_identity(snapshot.configuration) + "Cluster id: " + snapshot.server.cluster_id + "\n";
+      return format_identity(snapshot.configuration) + leader_line(snapshot.server) +
+             "Cluster id: " + snapshot.server.cluster_id + "\n";
     case Word::conf:
       return format_conf(snapshot.configuration, snapshot.directories, snapshot.server.read_only_mode);
     case Word::cons:

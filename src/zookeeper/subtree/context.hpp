@@ -23,13 +23,14 @@ inline constexpr std::int32_t no_version = -2;
 // The reason for a refusal, where the error code is not specific enough. Each Host turns it into advice for its users.
 enum class Cause : std::uint8_t {
   other,
-  recreated,     // A znode was deleted and created again.
-  ephemeral,     // An ephemeral znode cannot be copied or moved.
-  too_large,     // A value does not fit into a request, or the subtree exceeds the host's limits.
-  has_children,  // The source of a non-recursive copy has children.
-  hidden_acl,    // The password hashes of an ACL may not be read.
-  refused_acl,   // The server does not accept an ACL.
-  needs_login,   // An ACL would block the remaining writes, and the session has no login to give temporary access to.
+  recreated,       // A znode was deleted and created again.
+  ephemeral,       // An ephemeral znode cannot be copied or moved.
+  too_large,       // A value does not fit into a request, or the subtree exceeds the host's limits.
+  keeps_changing,  // A subtree could not be read as of one moment.
+  has_children,    // The source of a non-recursive copy has children.
+  hidden_acl,      // The password hashes of an ACL may not be read.
+  refused_acl,     // The server does not accept an ACL.
+  needs_login,     // An ACL would block the remaining writes, and the session has no login to give temporary access to.
   destination_exists,  // The destination of a copy or a move already exists.
   differs,             // A znode exists with other data or another ACL.
   conflict,            // An undo would overwrite a later change.

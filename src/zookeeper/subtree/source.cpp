@@ -13,8 +13,30 @@ void Source::read(zk::Callback<void> done) {
     return;
   }
   context_.prepare(then([this] {
-    walk_.emplace(context_, options_.from, WalkOptions{.with_data = true, .with_acl = true});
-    walk_->visit_all([this](Visited& znode) { return take(znode); }, then([this] { check_guards(); }));
+    snapshot_.emplace(context_, options_.from,
+                      SnapshotOptions{.max_depth = options_.is_recursive ? SIZE_MAX : 0,
+                                      .znodes_max = options_.znodes_max,
+                                      .bytes_max = options_.bytes_max,
+                                      .allows_inconsistent = options_.allows_inconsistent});
+    read_more();
+  }));
+}
+
+// A snapshot passes on what it holds without a request, so the timer keeps the stack from growing with the subtree.
+void Source::read_more() {
+  snapshot_->next(then([this](std::vector<Visited> znodes) {
+    for (Visited& znode : znodes) {
+      if (zk::Result<void> checked = check(znode); !checked) {
+        finish(std::move(checked));
+        return;
+      }
+      take(znode);
+    }
+    if (znodes.empty()) {
+      check_guards();
+    } else {
+      context_.scope().after(zk::Duration(0), [this] { read_more(); });
+    }
   }));
 }
 
@@ -57,9 +79,6 @@ zk::Result<void> Source::check_paths() const {
 }
 
 zk::Result<void> Source::check(const Visited& znode) {
-  if (znode.denied) {
-    return std::unexpected(*znode.denied);
-  }
   if (znode.depth == 0 && options_.czxid >= 0 && znode.stat.czxid != options_.czxid) {
     return context_.refuse_recreated(znode.path);
   }
@@ -74,26 +93,13 @@ zk::Result<void> Source::check(const Visited& znode) {
     return context_.refuse(Cause::ephemeral, zk::Code::invalid_state,
                            znode.path + " is ephemeral and belongs to its session, so nothing was changed");
   }
-  bytes_ += znode.path.size() + znode.data.bytes.size();
-  for (const zk::AclEntry& entry : znode.acl) {
-    bytes_ += sizeof(entry) + entry.id.size();
-  }
-  if (bytes_ > options_.bytes_max || copies_.size() == options_.znodes_max) {
-    return context_.refuse(Cause::too_large, zk::Code::limit_reached,
-                           options_.from + " has more than " +
-                               (bytes_ > options_.bytes_max ? std::to_string(options_.bytes_max >> 20U) + " MiB"
-                                                            : std::to_string(options_.znodes_max) + " znodes"));
-  }
   return {};
 }
 
-zk::Result<bool> Source::take(Visited& znode) {
-  if (const zk::Result<void> checked = check(znode); !checked) {
-    return std::unexpected(checked.error());
-  }
+void Source::take(Visited& znode) {
   if (znode.stat.ephemeral_owner != 0) {
     ++skipped_ephemerals_;
-    return true;
+    return;
   }
   if (is_move_) {
     znodes_.push_back({.path = znode.path,
@@ -105,7 +111,6 @@ zk::Result<bool> Source::take(Visited& znode) {
     znode.acl.clear();
   }
   copies_.emplace_hint(copies_.end(), history::rebased(znode.path, options_.from, options_.to), take_image(znode));
-  return true;
 }
 
 }  // namespace quorate::subtree

@@ -9,7 +9,7 @@
 
 #include "zookeeper/history/net_changes.hpp"
 #include "zookeeper/subtree/import.hpp"
-#include "zookeeper/subtree/walk.hpp"
+#include "zookeeper/subtree/snapshot.hpp"
 
 namespace quorate::subtree {
 
@@ -19,13 +19,14 @@ struct CopyOptions {
   std::int64_t czxid = -1;   // The expected czxid of `from`, or -1 for any.
   bool is_recursive = true;  // If false, a source with children is refused.
   bool with_acls = true;
-  bool drops_protection = false;  // The user accepts a destination that is less guarded than the source (U-405).
+  bool drops_protection = false;     // The user accepts a destination that is less guarded than the source (U-405).
+  bool allows_inconsistent = false;  // The user accepts a copy of znodes from different moments (U-407).
   std::size_t znodes_max = SIZE_MAX;
   std::size_t bytes_max = 1U << 30;  // The limit on the total size of paths, values and ACLs.
   ImportOptions import{.destination = {.existing = Existing::refused}};
 };
 
-// Reads the source subtree of a copy or a move, and gives its znodes their new paths.
+// Reads one state of the source of a copy or a move, and gives its znodes their new paths.
 class Source : Machine<void> {
  public:
   struct Znode {
@@ -41,7 +42,7 @@ class Source : Machine<void> {
 
   // Calls Context::prepare() and reads the subtree. Fails with bad_arguments for unusable paths, invalid_state for an
   // ephemeral znode or a less guarded destination, and bad_version for an unexpected czxid. Other errors are no_node,
-  // no_auth, not_empty, limit_reached and those of the client.
+  // not_empty and those of Snapshot.
   void read(zk::Callback<void> done);
 
   [[nodiscard]] history::Subtree take_copies() { return std::move(copies_); }
@@ -52,16 +53,16 @@ class Source : Machine<void> {
  private:
   [[nodiscard]] zk::Result<void> check_paths() const;
   [[nodiscard]] zk::Result<void> check(const Visited& znode);
-  zk::Result<bool> take(Visited& znode);
+  void read_more();
+  void take(Visited& znode);
   void check_guards();
 
   const CopyOptions& options_;
   const bool is_move_;
-  std::optional<Walk> walk_;
+  std::optional<Snapshot> snapshot_;
   history::Subtree copies_;
   std::vector<Znode> znodes_;
   std::size_t skipped_ephemerals_ = 0;
-  std::size_t bytes_ = 0;
 };
 
 }  // namespace quorate::subtree

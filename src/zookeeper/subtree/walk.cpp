@@ -39,6 +39,26 @@ zk::ZnodeImage take_image(Visited& znode) {
   return image;
 }
 
+Visited visited_of(const std::string& path, zk::ZnodeImage image, std::int32_t children) {
+  const zk::Stat stat{.czxid = image.czxid,
+                      .mzxid = image.mzxid,
+                      .ctime = image.ctime,
+                      .mtime = image.mtime,
+                      .version = image.version,
+                      .cversion = static_cast<std::int32_t>(2 * std::int64_t{image.counter} - children),
+                      .aversion = image.aversion,
+                      .ephemeral_owner = image.ephemeral_owner,
+                      .data_length = image.data_length,
+                      .num_children = children};
+  return {.path = path,
+          .stat = stat,
+          .data = {.bytes = std::move(image.data), .stat = stat, .is_null = image.is_null},
+          .acl = std::move(image.acl),
+          .is_container = image.kind == zk::ZnodeKind::container,
+          .ttl_ms = image.ttl_ms,
+          .wide_counter = image.wide_counter()};
+}
+
 Walk::Walk(Context& context, const std::string& root, WalkOptions options)
     : Machine(context), options_(std::move(options)) {
   queue_.push_back({.path = root});

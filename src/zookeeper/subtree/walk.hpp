@@ -43,6 +43,8 @@ struct Visited {
 
 // Converts `znode` to a ZnodeImage. The data and the ACL are moved out of `znode`.
 [[nodiscard]] zk::ZnodeImage take_image(Visited& znode);
+// The reverse, for a znode with this many children. The stat has no pzxid.
+[[nodiscard]] Visited visited_of(const std::string& path, zk::ZnodeImage image, std::int32_t children);
 
 // Reads a subtree with pipelined requests: parents before their children, and siblings in bytewise order. A walk is
 // not a snapshot. Each znode is read at its own moment, and those that are deleted meanwhile are left out.

@@ -8,9 +8,10 @@ namespace quorate::subtree_blocking {
 using subtree::outcome_of;
 using subtree::Visited;
 
-zk::Result<void> walk(Runner& runner, const std::string& root, const subtree::WalkOptions& options,
-                      const Visitor& visit) {
-  subtree::Walk reader(runner.context(), root, options);
+namespace {
+
+template <class Reader>
+zk::Result<void> visit_each(Runner& runner, Reader& reader, const Visitor& visit) {
   for (;;) {
     const auto znodes = runner.run<std::vector<Visited>>([&reader](auto done) { reader.next(std::move(done)); });
     if (!znodes || znodes->empty()) {
@@ -22,6 +23,31 @@ zk::Result<void> walk(Runner& runner, const std::string& root, const subtree::Wa
       }
     }
   }
+}
+
+}  // namespace
+
+zk::Result<void> walk(Runner& runner, const std::string& root, const subtree::WalkOptions& options,
+                      const Visitor& visit) {
+  subtree::Walk reader(runner.context(), root, options);
+  return visit_each(runner, reader, visit);
+}
+
+zk::Result<void> visit_all(Runner& runner, subtree::Snapshot& snapshot, const Visitor& visit) {
+  return visit_each(runner, snapshot, visit);
+}
+
+zk::Result<history::Subtree> read_images(Runner& runner, subtree::Snapshot& snapshot) {
+  history::Subtree znodes;
+  const zk::Result<void> read = visit_all(runner, snapshot, [&znodes](const Visited& node) {
+    Visited copy = node;
+    znodes.emplace_hint(znodes.end(), node.path, subtree::take_image(copy));
+    return zk::Result<void>();
+  });
+  if (!read && read.error().code != zk::Code::no_node) {
+    return std::unexpected(read.error());
+  }
+  return znodes;
 }
 
 zk::Result<void> create_parents(zk::Client& client, const std::string& path,

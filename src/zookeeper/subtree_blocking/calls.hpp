@@ -1,6 +1,6 @@
 #pragma once
 
-// Blocking operations on subtrees that the client library and the commands share. None of them is atomic.
+// Blocking operations on subtrees that the client library and the commands share. None of their writes is atomic.
 
 #include <cstddef>
 #include <cstdint>
@@ -10,6 +10,7 @@
 
 #include "zookeeper/history/net_changes.hpp"
 #include "zookeeper/subtree/removal.hpp"
+#include "zookeeper/subtree/snapshot.hpp"
 #include "zookeeper/subtree/walk.hpp"
 #include "zookeeper/subtree_blocking/history_pages.hpp"
 #include "zookeeper/subtree_blocking/runner.hpp"
@@ -21,6 +22,11 @@ using Visitor = std::function<zk::Result<void>(const subtree::Visited&)>;
 // Runs a subtree::Walk, and calls `visit` on this thread. Errors: those of the walk and of `visit`.
 [[nodiscard]] zk::Result<void> walk(Runner& runner, const std::string& root, const subtree::WalkOptions& options,
                                     const Visitor& visit);
+
+// The same for a subtree::Snapshot on the runner's context.
+[[nodiscard]] zk::Result<void> visit_all(Runner& runner, subtree::Snapshot& snapshot, const Visitor& visit);
+// Returns all znodes of the snapshot, or none if its root does not exist. Errors: those of the snapshot.
+[[nodiscard]] zk::Result<history::Subtree> read_images(Runner& runner, subtree::Snapshot& snapshot);
 
 // Creates the missing ancestors of `path`, each by a call of `create`.
 [[nodiscard]] zk::Result<void> create_parents(zk::Client& client, const std::string& path,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <string_view>
 #include <thread>
 #include <utility>
@@ -41,21 +42,38 @@ zk::Result<zk::ChangePage> HistoryPages::ask(zk::Client& client, const std::stri
   return page;
 }
 
+// The client's own server gets a session too, because the client may move, and a name may stand for any server.
 void HistoryPages::connect_to_others() {
   constexpr zk::Duration patience{2000};  // A short connect timeout, because a server may be down.
   others_.emplace();
   const zk::Options& own = client::Runtime::of(client_)->options();
-  const std::string hosts = own.servers.substr(0, own.servers.find('/'));
-  const std::vector<std::string_view> names = split_nonempty(hosts, ',');
-  for (std::size_t at = 0; names.size() > 1 && at < names.size(); ++at) {
+  const zk::Result<zk::Data> config = client_.get_config();
+  const std::string lines = config ? config->bytes : "";
+  const auto is_member = [](std::string_view line) { return line.starts_with("server."); };
+  const auto listed = static_cast<std::size_t>(std::ranges::count_if(split(lines, '\n'), is_member));
+  members_ = config ? std::max<std::size_t>(listed, 1) : 0;  // A standalone server has no line.
+  if (members_ == 1) {
+    return;
+  }
+  std::vector<std::string> names = client_.statistics().hosts;
+  if (search_ != nullptr) {
+    names.insert_range(names.begin(), search_(own, lines));
+  }
+  std::set<std::string> tried;
+  std::set<std::uint64_t> servers;  // The high byte of a session's id is that of its server.
+  for (const std::string& name : names) {
+    if (!tried.insert(name).second || (members_ > 0 && servers.size() == members_)) {
+      continue;
+    }
     zk::Options options = own;
-    options.servers = std::string(names[at]) + own.servers.substr(hosts.size());
+    options.servers = name + own.servers.substr(std::min(own.servers.find('/'), own.servers.size()));
     options.session_id = 0;
     options.session_password.clear();
     options.follow_config = false;
     options.connect_timeout = std::min(options.connect_timeout, patience);
     options.renew_session = true;
-    if (zk::Result<zk::Client> other = zk::Client::connect(options)) {
+    zk::Result<zk::Client> other = zk::Client::connect(options);
+    if (other && (servers.insert(static_cast<std::uint64_t>(other->session_id()) >> 56U).second || members_ == 0)) {
       others_->push_back(std::move(*other));
     }
   }
@@ -69,18 +87,30 @@ zk::Result<zk::ChangePage> HistoryPages::page(const std::string& path, const zk:
   if (is_lacking() && !others_) {
     connect_to_others();
   }
+  answers_ = 0;
   for (std::size_t at = 0; is_lacking() && at < others_->size(); ++at) {
     zk::Client& other = (*others_)[at];
     if (!other.sync()) {
       continue;
     }
     zk::Result<zk::ChangePage> found = ask(other, path, query);
+    answers_ += found || found.error().code == zk::Code::unimplemented ? 1U : 0U;
     if (found && (!best || found->state != PageState::not_kept ||
                   (query.backwards ? found->next > best->next : found->next < best->next))) {
       best = std::move(found);
     }
   }
   return best;
+}
+
+std::string HistoryPages::unasked() const {
+  const std::size_t answers = std::max<std::size_t>(answers_, 1);  // The client's own server has always answered.
+  if (members_ == 0) {
+    return ", but it is not known whether all members were asked";
+  }
+  return answers >= members_ ? ""
+                             : ", but " + std::to_string(members_ - answers) + " of the " + std::to_string(members_) +
+                                   " members could not be asked";
 }
 
 zk::Result<std::int64_t> HistoryPages::zxid_of(const zk::Moment& moment) {
@@ -93,7 +123,7 @@ zk::Result<std::int64_t> HistoryPages::zxid_of(const zk::Moment& moment) {
     return std::unexpected(found.error());
   }
   if (found->state == PageState::not_kept) {
-    return std::unexpected(gap_error_(*found));
+    return std::unexpected(gap_error_(*found, unasked()));
   }
   const std::int64_t zxid = found->start.zxid - 1;
   if (moment.zxid.value_or(zxid) > zxid) {
@@ -110,7 +140,8 @@ zk::Result<void> HistoryPages::read(const std::string& path, const zk::ChangeQue
 history::PageSource HistoryPages::source() {
   return [this](const std::string& path, const zk::ChangeQuery& query) {
     zk::Result<zk::ChangePage> found = page(path, query);
-    last_gap_ = found && found->state == PageState::not_kept ? std::optional(gap_error_(*found)) : std::nullopt;
+    last_gap_ =
+        found && found->state == PageState::not_kept ? std::optional(gap_error_(*found, unasked())) : std::nullopt;
     if (found && on_changes_) {
       on_changes_(found->changes.size());
     }

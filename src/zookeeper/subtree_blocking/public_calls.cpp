@@ -27,8 +27,10 @@ Result<void> check_start(const subtree_blocking::Runner& runner, std::string_vie
   return {};
 }
 
-Error history_gap_of(const ChangePage& page) {
-  return {.code = Code::history_gap, .message = "no server has the history up to " + hex_id(page.next.zxid - 1)};
+Error history_gap_of(const ChangePage& page, const std::string& unasked) {
+  return {.code = Code::history_gap,
+          .message = (unasked.empty() ? "no server has the history up to " : "the history has a gap up to ") +
+                     hex_id(page.next.zxid - 1) + unasked};
 }
 
 std::size_t depth_of(std::string_view path) {
@@ -51,6 +53,18 @@ PastSubtree as_past_subtree(history::Subtree& images, std::string_view root, std
     }
   }
   return past;
+}
+
+Result<PastSubtree> read_without_history(subtree_blocking::Runner& runner, const std::string& root,
+                                         const PastOptions& options) {
+  subtree::Snapshot snapshot(
+      runner.context(), root,
+      {.with_acl = options.with_data, .max_depth = options.max_depth, .bytes_max = options.max_bytes});
+  Result<history::Subtree> images = subtree_blocking::read_images(runner, snapshot);
+  if (!images || images->empty()) {
+    return images ? error(Code::no_node, root + ": there is no such znode") : std::unexpected(images.error());
+  }
+  return as_past_subtree(*images, root, snapshot.zxid(), options);
 }
 
 }  // namespace
@@ -105,10 +119,13 @@ Result<PastSubtree> read_subtree_at(Client& client, std::string_view path, const
   }
   subtree_blocking::HistoryPages pages(client, history_gap_of);
   const Result<std::int64_t> then = pages.zxid_of(moment);
+  const std::string root(path);
+  if (subtree::code_of(then) == Code::unimplemented && !moment.zxid && moment.time_ms == end_of_history) {
+    return read_without_history(runner, root, options);
+  }
   if (!then) {
     return std::unexpected(then.error());
   }
-  const std::string root(path);
   const subtree::WalkOptions how{
       .with_data = options.with_data, .with_acl = options.with_data, .max_depth = options.max_depth};
   Result<history::Subtree> images = subtree_blocking::read_live(runner, root, how, options.max_bytes);

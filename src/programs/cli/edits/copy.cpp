@@ -27,6 +27,7 @@ subtree::CopyOptions copy_options(const Arguments& arguments) {
           .to = arguments.destination,
           .with_acls = !arguments.no_acl,
           .drops_protection = arguments.drop_protection,
+          .allows_inconsistent = arguments.allow_inconsistent,
           .import = {.destination = {.existing = existing, .creates_parents = arguments.parents},
                      .with_counters = !arguments.no_counters}};
 }

@@ -48,7 +48,7 @@ zk::Result<void> diff_with_backup(zk::Client& client, const znodes::Arguments& a
   zk::Result<history::Subtree> present =
       !old             ? std::unexpected(old.error())
       : arguments.from ? znodes::read_past_subtree(client, arguments.path, options, *arguments.from)
-                       : znodes::read_live_subtree(client, arguments.path, options);
+                       : znodes::read_present_subtree(client, arguments.path, arguments.allow_inconsistent);
   if (!present) {
     return std::unexpected(present.error());
   }

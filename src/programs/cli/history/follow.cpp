@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <quorate/feed.hpp>
 #include <utility>
+#include <vector>
 
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/history/change_text.hpp"
@@ -31,6 +32,17 @@ void print_followed(const znodes::Arguments& arguments, const zk::Change& change
                                has_value ? " " + znodes::value_text(change.after->data, change.after->is_null) : ""));
 }
 
+zk::Result<void> print_changes(const znodes::Arguments& arguments, const std::vector<zk::Change>& changes,
+                               bool warns_of_hidden, std::int64_t& left) {
+  if (warns_of_hidden) {
+    report("watch", "some changes or values are hidden by an ACL, history.exclude or history.showRemovedTo");
+  }
+  for (std::size_t at = 0; at < changes.size() && left > 0; ++at, --left) {
+    print_followed(arguments, changes[at]);
+  }
+  return flush_stdout();
+}
+
 // Prints changes until `left` is 0 or the feed fails. After a failure, `options.from` is the position to resume from.
 zk::Result<void> print_feed(zk::Client& client, const znodes::Arguments& arguments, zk::FeedOptions& options,
                             std::int64_t& left) {
@@ -41,13 +53,8 @@ zk::Result<void> print_feed(zk::Client& client, const znodes::Arguments& argumen
       options.from = feed.position();
       return std::unexpected(batch.error());
     }
-    if (batch->is_incomplete && !std::exchange(has_warned, true)) {
-      report("watch", "some changes or values are hidden by an ACL, history.exclude or history.showRemovedTo");
-    }
-    for (std::size_t at = 0; at < batch->changes.size() && left > 0; ++at, --left) {
-      print_followed(arguments, batch->changes[at]);
-    }
-    if (zk::Result<void> flushed = flush_stdout(); !flushed) {
+    const bool warns = batch->is_incomplete && !std::exchange(has_warned, true);
+    if (zk::Result<void> flushed = print_changes(arguments, batch->changes, warns, left); !flushed) {
       return flushed;
     }
   }
@@ -73,8 +80,8 @@ zk::Result<void> run_follow(zk::Client& client, const znodes::Arguments& argumen
     report("watch", "watching " + arguments.path);
     result = print_feed(client, arguments, options, left);
   }
+  bool has_warned = false;
   while (point && !result && result.error().code == zk::Code::history_gap) {
-    report("watch", "changes are missing: " + result.error().message);
     const zk::Result<zk::ChangePage> gap = reader.page(arguments.path, {.recursive = options.recursive,
                                                                         .with_data = options.with_data,
                                                                         .from = options.from,
@@ -82,10 +89,14 @@ zk::Result<void> run_follow(zk::Client& client, const znodes::Arguments& argumen
     if (!gap) {
       return std::unexpected(gap.error());
     }
-    // Check that the changes are still missing, because a server that has them may have come back.
-    const bool is_gap = gap->state == zk::ChangePage::State::not_kept;
-    options.from = is_gap ? gap->next : gap->start;
-    result = is_gap ? print_resync(arguments) : zk::Result<void>();
+    // The feed knows only the servers that the user has named. Another member may have the changes.
+    if (gap->state == zk::ChangePage::State::not_kept) {
+      report("watch", "changes are missing: " + result.error().message + reader.unasked());
+      result = print_resync(arguments);
+    } else {
+      result = print_changes(arguments, gap->changes, gap->is_incomplete && !std::exchange(has_warned, true), left);
+    }
+    options.from = gap->next;
     if (result) {
       result = print_feed(client, arguments, options, left);
     }

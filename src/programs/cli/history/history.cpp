@@ -124,14 +124,17 @@ class EntryPrinter {
 };
 
 // Reports the changes that are missing between the page's start and the beginning of the listing.
-void report_gap(const zk::ChangePage& page, const history::Listing& listing) {
+void report_gap(const past::HistoryReader& reader, const zk::ChangePage& page, const history::Listing& listing) {
   (void)flush_stdout();
+  const std::string unasked = reader.unasked();
+  const std::string rest = unasked.empty() ? "" : unasked + "; if they are running, name them with --server";
   if (page.next.zxid > 0) {
     report("history",
-           fmt::format("gap: no server has the changes {}..{}",
-                       hex_id(std::max(page.next.zxid, listing.range.after + 1)), hex_id(page.start.zxid - 1)));
+           fmt::format("gap: {} the changes {}..{}{}", rest.empty() ? "no server has" : "the history here lacks",
+                       hex_id(std::max(page.next.zxid, listing.range.after + 1)), hex_id(page.start.zxid - 1), rest));
   } else {
-    report("history", fmt::format("the changes before {} are not kept", hex_id(page.start.zxid)));
+    report("history", fmt::format("the changes before {} are not kept{}{}", hex_id(page.start.zxid),
+                                  rest.empty() ? "" : " here", rest));
   }
 }
 
@@ -192,7 +195,7 @@ zk::Result<bool> print_json_changes(past::HistoryReader& reader, const history::
       }
     }
     if (page->state == zk::ChangePage::State::not_kept) {
-      report_gap(*page, listing);
+      report_gap(reader, *page, listing);
     }
     if (const zk::Result<void> flushed = flush_stdout(); !flushed) {
       return std::unexpected(flushed.error());
@@ -207,7 +210,7 @@ zk::Result<bool> print_entries(past::HistoryReader& reader, const history::Listi
                                const znodes::Arguments& arguments) {
   history::EntryReader entries(reader.pages(), listing,
                                {.memory_bytes_max = past::HistoryReader::memory_bytes_max / 4,
-                                .on_gap = [&listing](const zk::ChangePage& gap) { report_gap(gap, listing); }});
+                                .on_gap = [&](const zk::ChangePage& gap) { report_gap(reader, gap, listing); }});
   EntryPrinter printer(entries, arguments);
   for (std::int64_t left = arguments.count.value_or(INT64_MAX); left > 0; --left) {
     const zk::Result<const history::Entry*> entry = entries.next();

@@ -133,8 +133,11 @@ prints `{committed, results}`, or `{committed, line, error}`.
 )"},
     {"dump", R"(
 Use it with `quorate load` to copy a subtree between clusters, or to keep it in a file. A dump is not a backup: it holds
-only znodes, and no quotas, caps or grants. Clients can write while it is read, so it shows the state of one moment only
-with `--at` or `--backup`. For a consistent dump of a subtree that is being written, use `--at now`.
+only znodes, and no quotas, caps or grants.
+
+A dump shows the state of one moment, also while clients write, and holds the subtree in memory for that. Without a
+history, as on ZooKeeper, the command reads until two passes agree, and fails if they never do. With
+`--allow-inconsistent` it prints each znode as it arrives, which may split a transaction.
 
     {"format":"quorate-dump","version":1,"znodes":[
     {"path":"/","data":"hello","acl":["world:anyone:cdrwa"]},
@@ -154,8 +157,7 @@ leaves out `/zookeeper`, and the `/keeper` that `keeperExtensions` adds. These a
 - `version`, `czxid`, `ctime` and `mtime` are added by `--keep-stats`.
 )"},
     {"load", R"(
-The command skips ephemeral znodes. It creates containers and TTL znodes as such, but if the servers have TTLs turned
-off, it makes TTL znodes persistent and warns. It restores sequence counters, or
+The command skips ephemeral znodes. It creates containers and TTL znodes as such. It restores sequence counters, or
 warns that it cannot.
 
 Before it writes anything, it checks all of its input, and has the server check the ACLs. It also writes nothing in
@@ -163,6 +165,8 @@ these cases:
 
 - A znode already exists with other data or another ACL. Pass `--overwrite` to change it. The top znode of the
   destination does not need that option if it is empty and open to everybody.
+- The dump has a TTL znode, and the servers lack `extendedTypesEnabled=true`.
+- A container or TTL znode of the dump already exists as another kind, or with another TTL.
 - A `digest` entry of an ACL holds no hash. Pass `--raw-acl` to load it as it is.
 
 The command never deletes a znode that existed before, and does not expose protected data while it works. If it fails

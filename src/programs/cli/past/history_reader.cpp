@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 #include <utility>
+#include <vector>
 
+#include "programs/cli/connect/member_addresses.hpp"
 #include "programs/cli/connect/progress.hpp"
 #include "support/base/text.hpp"
 #include "support/net/clock.hpp"
@@ -12,19 +14,28 @@
 namespace quorate::cli::past {
 namespace {
 
-zk::Error not_kept(const zk::ChangePage& page) {
+zk::Error not_kept(const zk::ChangePage& page, const std::string& unasked) {
   const std::string reach = page.next.zxid == page.oldest_zxid && page.oldest_time_ms > 0
                                 ? fmt::format("the history begins after {} ({})", hex_id(page.oldest_zxid - 1),
                                               time_text(page.oldest_time_ms))
                                 : fmt::format("the history has a gap up to {}", hex_id(page.next.zxid - 1));
   return {.code = zk::Code::history_gap,
-          .message = reach + "; choose a later point, name more servers, or read a backup with --backup"};
+          .message = fmt::format("{}{}; choose a later point,{} or read a backup with --backup", reach, unasked,
+                                 unasked.empty() ? "" : " name more servers,")};
+}
+
+std::vector<std::string> find_servers(const zk::Options& options, const std::string& config) {
+  std::vector<std::string> names;
+  for (const client::Destination& server : find_members(options, config)) {
+    names.push_back(host_and_port(server.host, server.address.port()));
+  }
+  return names;
 }
 
 }  // namespace
 
 HistoryReader::HistoryReader(zk::Client& client)
-    : pages_(client, not_kept, [](std::size_t changes) { progress_add(changes); }) {}
+    : pages_(client, not_kept, [](std::size_t changes) { progress_add(changes); }, find_servers) {}
 
 zk::Result<std::int64_t> HistoryReader::zxid_of(const Point& point) {
   return pages_.zxid_of({.zxid = point.zxid, .time_ms = point.time_ms});

@@ -18,11 +18,12 @@ class HistoryReader {
  public:
   explicit HistoryReader(zk::Client& client);
 
-  // Fetches one page of changes. If no server has them, the page's state is not_kept, and its `next` is the nearest
-  // position beyond the gap.
+  // Fetches one page of changes. If no server that answers has them, the page's state is not_kept, and its `next` is
+  // the nearest position beyond the gap.
   [[nodiscard]] zk::Result<zk::ChangePage> page(const std::string& path, const zk::ChangeQuery& query) {
     return pages_.page(path, query);
   }
+  [[nodiscard]] std::string unasked() const { return pages_.unasked(); }
   // Returns the point's zxid. The point "now" includes every write acknowledged before the call. Errors: history_gap
   // for a time that the history does not cover, bad_arguments for a zxid that the cluster has not reached.
   [[nodiscard]] zk::Result<std::int64_t> zxid_of(const Point& point);

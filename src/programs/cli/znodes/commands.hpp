@@ -43,6 +43,7 @@ struct CommandOptions {
   bool overwrite = false;
   bool no_counters = false;
   bool drop_protection = false;
+  bool allow_inconsistent = false;
   std::string destination{};  // The new path for `cp` and `mv`.
   // Whether to lift the client's request size limit. Set for commands that size their requests by the server's
   // jute.maxbuffer.

@@ -7,10 +7,12 @@
 #include "programs/cli/connect/progress.hpp"
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/znodes/commands.hpp"
+#include "programs/cli/znodes/operation_runner.hpp"
 #include "programs/cli/znodes/source_server.hpp"
 #include "programs/cli/znodes/tree_source.hpp"
 #include "support/base/excerpt.hpp"
 #include "zookeeper/dump/dump_format.hpp"
+#include "zookeeper/subtree/snapshot.hpp"
 
 namespace quorate::cli::znodes {
 
@@ -37,18 +39,15 @@ zk::Result<void> write_records(const TreeSource& source, const SourceServer& ser
   const std::size_t prefix = arguments.path == "/" ? 0 : arguments.path.size();
   bool has_discovery = false;
   bool warns_of_versions = server.serves_clickhouse && !arguments.keep_stats;
-  return source.walk(arguments.path, options, [&](const Visited& node) -> zk::Result<void> {
+  const Visitor write = [&](const Visited& node) -> zk::Result<void> {
     // Skip a built-in /keeper (czxid 0). It lists this server's ClickHouse Keeper extensions, which the destination may
     // lack.
     const bool is_keeper = node.path == "/keeper";
-    if (is_keeper && node.depth == 1 && !node.denied && node.stat.czxid == 0) {
+    if (is_keeper && node.depth == 1 && node.stat.czxid == 0) {
       has_discovery = true;
     }
     if (has_discovery && (is_keeper || node.path.starts_with("/keeper/"))) {
       return {};
-    }
-    if (node.denied) {
-      return std::unexpected(*node.denied);
     }
     if (history::has_hidden_hash(node.acl)) {
       return zk::error(zk::Code::no_auth,
@@ -78,7 +77,15 @@ zk::Result<void> write_records(const TreeSource& source, const SourceServer& ser
                                   .counter = is_implied ? 0 : counter,
                                   .stat = arguments.keep_stats ? std::optional(stat) : std::nullopt};
     return write_stdout(fmt::format("{}\n{}", znode.path == "/" ? dump::dump_header : ",", dump::dump_record(znode)));
-  });
+  };
+  if (source.live() == nullptr) {
+    return source.walk(arguments.path, options, write);
+  }
+  OperationRunner runner(*source.live(), "dump");
+  subtree::Snapshot snapshot(
+      runner.context(), arguments.path,
+      {.with_acl = options.with_acl, .skip = options.skip, .allows_inconsistent = arguments.allow_inconsistent});
+  return runner.with_advice(subtree_blocking::visit_all(runner.runner(), snapshot, write));
 }
 
 // Whether the source may have state that a dump leaves out, such as quotas or access rules. This is always true for a
@@ -110,6 +117,10 @@ zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments) 
     report("dump",
            "a dump holds only znodes. It leaves out sessions, quotas, caps, grants, operators, revocations, groups "
            "and corrections of the time");
+  }
+  if (source.live() != nullptr && !server->is_quorate) {
+    report("dump",
+           "warning: containers and TTL znodes are dumped as persistent, because only Quorate shows which they are");
   }
   std::optional<ProgressLine> progress;
   if (!stdout_is_terminal()) {  // On a terminal, a progress line would overwrite the dump's unfinished last line.

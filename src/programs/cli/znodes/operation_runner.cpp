@@ -121,6 +121,9 @@ std::string_view OperationRunner::advice_for(const zk::Error& error) {
   switch (context().cause()) {
     case subtree::Cause::too_large:
       return error.code == zk::Code::limit_reached ? "; do it in parts" : "; raise that setting on all servers";
+    case subtree::Cause::keeps_changing:
+      return command_ == "mv" ? "; stop its writers"
+                              : "; stop its writers, or accept znodes from different moments with --allow-inconsistent";
     case subtree::Cause::has_children:
       return "; -r copies them too";
     case subtree::Cause::hidden_acl:

@@ -23,7 +23,7 @@ class OperationRunner final : private subtree::Host {
 
   // The context for constructing a state machine. Requests on it may be made only inside run().
   [[nodiscard]] subtree::Context& context() { return runner_.context(); }
-  // The underlying runner, for the functions of subtree_blocking. No advice is added to their errors.
+  // The underlying runner, for the functions of subtree_blocking. Pass their results to with_advice().
   [[nodiscard]] subtree_blocking::Runner& runner() { return runner_; }
   // The listener is called on the I/O thread.
   void set_move_listener(std::function<void(const subtree::MoveState&)> listener) { on_move_ = std::move(listener); }
@@ -32,7 +32,10 @@ class OperationRunner final : private subtree::Host {
   // destroyed.
   template <class T>
   [[nodiscard]] zk::Result<T> run(const std::function<void(zk::Callback<T>)>& start) {
-    zk::Result<T> result = runner_.run<T>(start);
+    return with_advice(runner_.run<T>(start));
+  }
+  template <class T>
+  [[nodiscard]] zk::Result<T> with_advice(zk::Result<T> result) {
     if (!result) {
       result.error().message += advice_for(result.error());
     }

@@ -20,26 +20,6 @@ std::size_t levels_of(std::string_view path) {
   return path == "/" ? 0 : static_cast<std::size_t>(std::ranges::count(path, '/'));
 }
 
-Visited visited_image(const std::string& path, zk::ZnodeImage image, std::int32_t children) {
-  const zk::Stat stat{.czxid = image.czxid,
-                      .mzxid = image.mzxid,
-                      .ctime = image.ctime,
-                      .mtime = image.mtime,
-                      .version = image.version,
-                      .cversion = static_cast<std::int32_t>(2 * std::int64_t{image.counter} - children),
-                      .aversion = image.aversion,
-                      .ephemeral_owner = image.ephemeral_owner,
-                      .data_length = image.data_length,
-                      .num_children = children};
-  return {.path = path,
-          .stat = stat,
-          .data = {.bytes = std::move(image.data), .stat = stat, .is_null = image.is_null},
-          .acl = std::move(image.acl),
-          .is_container = image.kind == zk::ZnodeKind::container,
-          .ttl_ms = image.ttl_ms,
-          .wide_counter = image.wide_counter()};
-}
-
 zk::Result<void> walk_images(history::Subtree& subtree, const std::string& root, const WalkOptions& options,
                              const Visitor& visit) {
   struct Family {
@@ -61,7 +41,7 @@ zk::Result<void> walk_images(history::Subtree& subtree, const std::string& root,
       continue;
     }
     const auto family = families.find(path);
-    Visited node = visited_image(path, std::move(image), family == families.end() ? 0 : family->second.children);
+    Visited node = subtree::visited_of(path, std::move(image), family == families.end() ? 0 : family->second.children);
     node.depth = depth;
     node.is_last = path == root || families.at(tree::parent_of(path)).last == path;
     if (!options.with_acl) {
@@ -92,18 +72,20 @@ zk::Result<void> TreeSource::walk(const std::string& root, const WalkOptions& op
   return walk_images(*subtree, root, options, visit);
 }
 
-zk::Result<history::Subtree> read_live_subtree(zk::Client& client, const std::string& root,
-                                               const WalkOptions& options) {
+zk::Result<history::Subtree> read_present_subtree(zk::Client& client, const std::string& root,
+                                                  bool allows_inconsistent) {
   OperationRunner runner(client, "");
-  return subtree_blocking::read_live(runner.runner(), root, options, SIZE_MAX);
+  subtree::Snapshot snapshot(runner.context(), root, {.allows_inconsistent = allows_inconsistent});
+  return runner.with_advice(subtree_blocking::read_images(runner.runner(), snapshot));
 }
 
 zk::Result<history::Subtree> read_past_subtree(zk::Client& client, const std::string& root, const WalkOptions& options,
                                                const std::string& point) {
   past::HistoryReader reader(client);
   const zk::Result<std::int64_t> then = reader.find_point(point);
+  OperationRunner runner(client, "");
   zk::Result<history::Subtree> subtree =
-      then ? read_live_subtree(client, root, options) : std::unexpected(then.error());
+      then ? subtree_blocking::read_live(runner.runner(), root, options, SIZE_MAX) : std::unexpected(then.error());
   if (const zk::Result<void> rewound = subtree ? reader.rewind(*subtree, root, options, *then) : outcome_of(subtree);
       !rewound) {
     return std::unexpected(rewound.error());

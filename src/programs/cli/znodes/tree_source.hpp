@@ -28,10 +28,11 @@ class TreeSource {
 
 // The next three functions return an empty subtree if `root` does not exist.
 
-// Errors: those of walk(), and no_auth for a znode whose data or children are wanted and cannot be read.
-[[nodiscard]] zk::Result<history::Subtree> read_live_subtree(zk::Client& client, const std::string& root,
-                                                             const WalkOptions& options);
-// Reads the subtree as it was at `point` (H-502). Errors: those of read_live_subtree() and past::HistoryReader.
+// Reads the subtree with its data and ACLs. Errors: those of subtree::Snapshot.
+[[nodiscard]] zk::Result<history::Subtree> read_present_subtree(zk::Client& client, const std::string& root,
+                                                                bool allows_inconsistent);
+// Reads the subtree as it was at `point` (H-502). Errors: those of subtree_blocking::read_live() and
+// past::HistoryReader.
 [[nodiscard]] zk::Result<history::Subtree> read_past_subtree(zk::Client& client, const std::string& root,
                                                              const WalkOptions& options, const std::string& point);
 // Errors: system_error if the file cannot be read or is damaged.
