@@ -30,6 +30,10 @@ HttpRefusal refusal_of(const zk::Error& error, subtree::Cause cause) {
       std::tie(status, code) = std::pair(413, "TooLarge");
       message += error.code == zk::Code::limit_reached ? " Use the quorate command for more." : "";
       break;
+    case subtree::Cause::keeps_changing:
+      std::tie(status, code) = std::pair(409, "Conflict");
+      message += " Stop its writers. `quorate cp -r --allow-inconsistent` copies it while it changes.";
+      break;
     case subtree::Cause::hidden_acl:
       message += " Leave the ACLs out, or use another login.";
       break;
