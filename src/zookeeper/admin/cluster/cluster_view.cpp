@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <fmt/format.h>
 #include <optional>
 #include <ranges>
@@ -147,23 +148,52 @@ void write_health(JsonWriter& json, const Survey& survey, const ClusterHealth& h
   json.field("term", std::to_string(raw(health.term)));
 }
 
-// No server has watched a leader change during which all of them were restarted. The outage tells its length, and what
-// the servers recorded before they went down tells its cause.
-void explain_restarts(std::vector<LeaderChange>& changes, const std::vector<ClusterOutage>& outages) {
-  for (std::size_t i = 0; i + 1 < changes.size(); ++i) {
-    LeaderChange& change = changes[i];
-    const auto outage = std::ranges::find(outages, change.term, &ClusterOutage::first_term);
-    if (change.cause != LeaderCause::startup || outage == outages.end()) {
+// Stands for a leaderless time that no reachable member has measured.
+constexpr std::uint64_t unmeasured_ms = UINT64_MAX;
+
+// Returns the best explanation of the end of `reign` that a member recorded before it went down. A leader records how
+// it steps down or stops, so if its own record ends with its election, its process has crashed. In an outage, it may
+// have lost power together with the others.
+LeaderChange recorded_end(const Survey& survey, const LeaderChange& reign, bool has_outage) {
+  LeaderChange best;
+  for (const MemberAnswer& answer : survey.members) {
+    if (!answer.report.member) {
       continue;
     }
-    change.previous = changes[i + 1].leader;
-    change.leaderless_ms = outage->length_ms;
-    for (const LeaderChange& vacancy : outage->interrupted) {
-      if (vacancy.previous_term == changes[i + 1].term && vacancy.cause > change.cause) {
-        change.cause = vacancy.cause;
-        change.silence_ms = vacancy.silence_ms;
-      }
+    const MemberReport& report = *answer.report.member;
+    for (const LeaderChange& vacancy : report.interrupted) {
+      best = vacancy.previous_term == reign.term && vacancy.cause > best.cause ? vacancy : best;
     }
+    if (!has_outage && answer.server == reign.leader &&
+        std::ranges::contains(report.changes, reign.term, &LeaderChange::term) &&
+        !std::ranges::contains(report.interrupted, reign.term, &LeaderChange::previous_term)) {
+      best.cause = std::max(best.cause, LeaderCause::process_ended);
+    }
+  }
+  return best;
+}
+
+// Explains the changes that no reachable member has watched, because each of them was restarted meanwhile. To those
+// members, such an election looks like the first one.
+void explain_restarts(const Survey& survey, std::vector<LeaderChange>& changes,
+                      const std::vector<ClusterOutage>& outages) {
+  for (std::size_t i = 0; i + 1 < changes.size(); ++i) {
+    LeaderChange& change = changes[i];
+    const LeaderChange& reign = changes[i + 1];
+    if (change.cause > LeaderCause::startup) {
+      continue;
+    }
+    const auto outage = std::ranges::find(outages, change.term, &ClusterOutage::first_term);
+    const bool has_outage = outage != outages.end();
+    // Without an outage, other servers may have led in the terms between the two.
+    const bool is_successor = has_outage || raw(change.term) == raw(reign.term) + 1;
+    const LeaderChange end = is_successor ? recorded_end(survey, reign, has_outage) : LeaderChange{};
+    change.previous = is_successor ? reign.leader : NodeId{};
+    change.leaderless_ms = has_outage ? outage->length_ms : unmeasured_ms;
+    change.silence_ms = end.silence_ms;
+    change.cause = end.cause > LeaderCause::startup ? end.cause
+                   : has_outage                     ? LeaderCause::startup
+                                                    : LeaderCause::unknown;
   }
 }
 
@@ -231,7 +261,11 @@ JsonWriter leader_changes_json(const Survey& survey, std::size_t limit) {
   write_health(json, survey, assess_cluster(survey));
   std::vector<LeaderChange> changes = merge_leader_changes(survey);
   std::vector<ClusterOutage> outages = cluster_outages(survey);
-  explain_restarts(changes, outages);
+  for (LeaderChange& change : changes) {
+    // A member that started after an election knows only when it learned of the result.
+    change.time_ms = change.cause == LeaderCause::unknown ? 0 : change.time_ms;
+  }
+  explain_restarts(survey, changes, outages);
   outages.resize(std::min(outages.size(), limit));
   changes.resize(std::min(changes.size(), limit));
   json.key("changes").begin_array();
@@ -240,8 +274,9 @@ JsonWriter leader_changes_json(const Survey& survey, std::size_t limit) {
     json.field("term", std::to_string(raw(change.term)));
     server_field(json, "leader", change.leader);
     server_field(json, "previous_leader", change.previous);
-    time_field(json, "time_ms", change.cause == LeaderCause::unknown ? 0 : change.time_ms);
-    json.field("leaderless_ms", change.previous != NodeId{} ? std::optional(change.leaderless_ms) : std::nullopt);
+    time_field(json, "time_ms", change.time_ms);
+    const bool is_measured = change.previous != NodeId{} && change.leaderless_ms != unmeasured_ms;
+    json.field("leaderless_ms", is_measured ? std::optional(change.leaderless_ms) : std::nullopt);
     json.field("cause", name_of(change.cause));
     json.field("reason", explain(change));
     json.end();

@@ -155,7 +155,7 @@ std::string explain(const LeaderChange& change) {
   const std::string silence = duration_text(change.silence_ms);
   switch (change.cause) {
     case LeaderCause::unknown:
-      return "The election took place before the reachable members started.";
+      return "No reachable member was running when the previous leader was lost.";
     case LeaderCause::startup:
       if (change.previous != NodeId{}) {
         return fmt::format("Server {} was the leader until an outage, which ended with a restart.", previous);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
-#include <iterator>
 #include <map>
 #include <utility>
 #include <vector>
@@ -293,7 +292,6 @@ ClusterOutage describe_outage(const Survey& survey, const Interval& time) {
         outage.first_term = outage.first_term == Term{} ? change.term : std::min(outage.first_term, change.term);
       }
     }
-    std::ranges::copy_if(answer.report.member->interrupted, std::back_inserter(outage.interrupted), is_during);
   }
   return outage;
 }

@@ -25,7 +25,6 @@ struct ClusterOutage {
   bool is_over = true;
   std::string reason = {};
   Term first_term{};  // The term of the first leader that restarted servers elected in it, if any.
-  std::vector<LeaderChange> interrupted = {};  // How those servers had explained the loss of the leader.
 };
 
 // Returns the outages that the records of at least half of the voters prove, newest first.

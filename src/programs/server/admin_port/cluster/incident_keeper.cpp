@@ -107,6 +107,12 @@ void IncidentKeeper::save(MonoTime now, std::uint64_t wall_ms) {
                                .outages = sources_.outages.outages(now, wall_ms)};
   if (const std::optional<admin::LeaderChange> vacancy = sources_.leaders.vacancy()) {
     record.interrupted.push_back(*vacancy);
+  } else if (stops_as_leader_) {
+    // Without this entry, the end of the term would be taken for a crash.
+    record.interrupted.push_back({.previous_term = sources_.replica.core().term(),
+                                  .previous = sources_.replica.core().self(),
+                                  .cause = admin::LeaderCause::startup,
+                                  .time_ms = wall_ms});
   }
   archive_.complete(record);
   file_.save(std::move(record));
@@ -118,7 +124,8 @@ void IncidentKeeper::save(MonoTime now, std::uint64_t wall_ms) {
 
 void IncidentKeeper::finish(MonoTime now) {
   const std::uint64_t wall_ms = incident_time(net::wall_now());
-  if (is_loaded_ && (save_due_ || revision() != saved_revision_)) {
+  stops_as_leader_ = sources_.replica.core().role() == raft::Role::leader;
+  if (is_loaded_ && (stops_as_leader_ || save_due_ || revision() != saved_revision_)) {
     save(now, wall_ms);
   } else {
     file_.stamp(wall_ms);

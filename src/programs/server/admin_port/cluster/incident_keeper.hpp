@@ -46,6 +46,7 @@ class IncidentKeeper {
   admin::IncidentArchive::LogEnd log_at_start_;
   IncidentFile file_;
   bool is_loaded_ = false;
+  bool stops_as_leader_ = false;
   bool is_gathering_ = false;
   Zxid gathered_{};  // The archive has the session ends up to this zxid.
   Revision saved_revision_;
