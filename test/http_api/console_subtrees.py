@@ -186,6 +186,101 @@ def a_large_move_loses_no_change(_options, server, client):
     same(client.exists("/freed").error, -101, "nothing is copied if the root cannot be deleted")
 
 
+def reviewed_plans(_options, server, client):
+    api = root(server)
+    for path in ("/r", "/r/a", "/r/b"):
+        create(client, path, b"old")
+    wanted = {"path": "/r", "overwrite": True, "dump": dump_of(
+        {"path": "/", "data": "old"}, {"path": "/a", "data": "new"}, {"path": "/b", "data": "old"}, {"path": "/c"})}
+    for rival in (lambda: client.set("/r/a", b"theirs"), lambda: client.set("/r/b", b"theirs"),
+                  lambda: (client.delete("/r/a"), create(client, "/r/a", b"theirs")), lambda: create(client, "/r/c")):
+        plan = api.post("subtree/import", **wanted, dry_run=True)["plan"]
+        rival()
+        refused(api.post("subtree/import", **wanted, plan=plan), 409, "PlanChanged")
+    same(client.get("/r/a").body[0], b"theirs", "the rival's value")
+    plan = api.post("subtree/import", **wanted, dry_run=True)["plan"]
+    client.set("/r", b"old")
+    create(client, "/r/unrelated")
+    same(api.post("subtree/import", **wanted, plan=plan)["changes"], 2, "an import beside harmless changes")
+
+    # The checks need the read permission, which this file takes away before it sets the value.
+    ann = Api(server, "digest ann:secret")
+    create(client, "/r/login", acl=[digest_entry("ann:secret"), ANYONE_READS])
+    blind = {"path": "/r/a", "overwrite": True, "dump": dump_of({"path": "/", "data": "blind", "acl": [ANN + ":w"]})}
+    plan = ann.post("subtree/import", **blind, dry_run=True)["plan"]
+    same(ann.post("subtree/import", **blind, plan=plan)["status"], 200, "an import that hides its znode")
+    same([(each["data"], each["acl"]) for each in exported(api, "/r/a")["znodes"]], [("blind", [ANN + ":w"])], "/r/a")
+
+    acl = {"path": "/r", "acl": "world:anyone:cdrwa", "version": -1, "recursive": True}
+    plan = api.post("znode/acl", **acl, dry_run=True)["plan"]
+    api.post("znode/acl", path="/r/b", acl="world:anyone:rw", version=0)
+    refused(api.post("znode/acl", **acl, plan=plan), 409, "PlanChanged")
+    plan = api.post("znode/acl", **acl, dry_run=True)["plan"]
+    client.set("/r/b", b"harmless")
+    same(api.post("znode/acl", **acl, plan=plan)["changes"], 6, "an ACL beside a changed value")
+
+    for route, more in (("subtree/copy", {"to": "/r-copy"}), ("subtree/move", {"to": "/r-moved"}),
+                        ("znode/delete", {"version": -1, "descendants": 9})):
+        path = "/r-copy" if route == "znode/delete" else "/r"
+        for rival in (path, path + "/b"):
+            zxid = api.get("znode", path=path)["zxid"]
+            client.set(rival, b"theirs")
+            refused(api.post(route, path=path, unchanged_since=zxid, **more), 409, "PlanChanged")
+        same(api.get("znode", path=path)["descendants"], 5, f"the znodes after a refused {route}")
+        zxid = api.get("znode", path=path)["zxid"]
+        client.set("/", route.encode())
+        same(api.post(route, path=path, unchanged_since=zxid, **more)["status"], 200, route)
+
+
+def a_rival_cannot_come_between_the_check_and_the_writes(_options, server, client):
+    """The rival waits until a change has begun to write, and then changes the znode that it comes to last."""
+    api = root(server)
+
+    def dump(data, count):
+        """The groups are small enough for a delete to list each of them at once."""
+        groups = [f"/g{number:03}" for number in range(count // 100)]
+        return dump_of({"path": "/"}, *({"path": group} for group in groups),
+                       *({"path": f"{group}/n{number:02}", "data": data} for group in groups for number in range(99)))
+
+    def set_acl(path):
+        return client.call(protocol.OPCODES["setACL"], protocol.set_acl_body(path, [ANYONE_READS]))
+
+    def has(path, field):
+        return lambda: getattr(client.exists(path).body[0], field) > 0
+
+    def race(route, path):
+        """Returns the answer, the rival's znode, and its stat if the rival was there first."""
+        count = 1900 if route == "znode/delete" else 12_000
+        first, last = f"{path}/g000/n00", f"{path}/g{count // 100 - 1:03}/n98"
+        api.post("subtree/import", path=path, dump=dump("old", count))
+        if route == "subtree/import":
+            wanted = {"dump": dump("new", count), "overwrite": True}
+            has_begun, rival = has(first, "version"), lambda: client.set(last, b"theirs", 0)
+        elif route == "znode/acl":
+            wanted = {"acl": "world:anyone:rwa", "version": -1, "recursive": True}
+            has_begun, rival = has(last, "aversion"), lambda: set_acl(first)
+        else:
+            wanted = {"version": -1, "descendants": count, "unchanged_since": api.get("znode", path=path)["zxid"]}
+            has_begun, rival = lambda: client.exists(last).error, lambda: client.set(first, b"theirs")
+        if route != "znode/delete":
+            wanted["plan"] = api.post(route, path=path, dry_run=True, **wanted)["plan"]
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            change = pool.submit(api.post, route, path=path, **wanted)
+            waiting.until(has_begun, 60, "the first write", every=0.001)
+            reply = rival()
+            is_in_time = reply.error == 0 and reply.body[0].aversion < 2
+            return change.result(), (last if route == "subtree/import" else first), is_in_time and reply.body[0]
+
+    for route in ("subtree/import", "znode/acl", "znode/delete"):
+        for attempt in range(20):
+            answer, path, stat = race(route, f"/race-{route.replace('/', '-')}-{attempt}")
+            if stat:
+                break
+        check(stat, f"every {route} was over first")
+        refused(answer, 409, "PlanChanged")
+        same(client.exists(path).body[0], stat, f"the rival's znode after {route}")
+
+
 def the_label_of_the_header(options):
     for name, color, shown, warning in (("eu", "#AABB00", ("eu", "#aabb00"), None),
                                         ("n" * 65, "grey", ("n" * 64, "#5d677a"), "is cut off after 64 bytes"),
@@ -202,7 +297,8 @@ def main():
     report = cases.Report(options.only)
     with alone(options, {}) as server:
         for case in (a_znode_that_was_created_again, acls, exports_and_imports, copies_and_moves,
-                     a_large_move_loses_no_change):
+                     a_large_move_loses_no_change, reviewed_plans,
+                     a_rival_cannot_come_between_the_check_and_the_writes):
             client = protocol.opened(server.port)
             report.run(case.__name__.replace("_", " "), case, options, server, client, before_failure=server.log_tail)
     report.run("the label of the header", the_label_of_the_header, options)

@@ -14,7 +14,8 @@ namespace quorate::subtree {
 
 Import::Import(Context& context, history::Subtree znodes, ImportOptions options)
     : Machine(context),
-      overwrites_(options.destination.existing == Existing::overwritten),
+      review_(std::move(options.review)),
+      is_forced_(options.destination.existing == Existing::overwritten && !review_),
       with_counters_(options.with_counters),
       is_dry_run_(options.is_dry_run),
       keeps_stats_(options.keeps_stats),
@@ -25,6 +26,11 @@ Import::Import(Context& context, history::Subtree znodes, ImportOptions options)
 void Import::prepare(zk::Callback<void> done) {
   done_ = std::move(done);
   destination_.compare(then([this] {
+    if (zk::Result<void> same = review_ ? check_review(context_, *review_, destination_.plan()) : zk::Result<void>();
+        !same) {
+      finish(std::move(same));
+      return;
+    }
     for (PlannedZnode& znode : destination_.plan().writes) {
       znode.counter = with_counters_ ? znode.counter : 0;
       if (znode.counter > INT32_MAX && znode.counter > znode.present_counter() && !context_.facts().widens_counters) {
@@ -63,7 +69,8 @@ void Import::adjust_stats() {
 }
 
 void Import::pack(PackOptions options, client::Task next) {
-  options.is_forced = overwrites_;
+  options.is_forced = is_forced_;
+  options.is_guarded = review_.has_value();
   options.is_in_use = false;
   options.keeps_stats = keeps_stats_;
   writer_.emplace(context_, destination_.plan(), std::move(options));
@@ -142,11 +149,11 @@ void Import::check_server() {
   }
   const std::vector<PlannedZnode>& writes = destination_.plan().writes;
   const bool raises_counters = std::ranges::any_of(writes, &PlannedZnode::raises_counter);
-  const bool guards_acls = !overwrites_ && std::ranges::any_of(writes, [](const PlannedZnode& znode) {
-    return znode.present != nullptr && znode.sets_acl;
+  const bool has_guards = !is_forced_ && std::ranges::any_of(writes, [this](const PlannedZnode& znode) {
+    return znode.present != nullptr && (znode.sets_acl || (review_ && znode.sets_data));
   });
   if (const zk::Result<void> upgraded =
-          keeps_stats_ || raises_counters || guards_acls ? context_.check_upgraded() : zk::Result<void>();
+          keeps_stats_ || raises_counters || has_guards ? context_.check_upgraded() : zk::Result<void>();
       !upgraded) {
     finish(upgraded);
   } else if (raises_counters && !is_dry_run_) {
@@ -203,6 +210,9 @@ void Import::choose_grant() {
     const std::int32_t granted = can_try_ ? trials_->granted_by(image.acl) : 0;
     if (gets_own_acl(at)) {
       image.granted = image.acl == zk::Acl{zk::AclEntry{}} ? zk::permission::all : granted;
+      if (review_ && znode.sets_data && !review_->may_read(image.acl)) {
+        image.granted = 0;  // The new ACL is set first, and the guard of the setData then needs the temporary entry.
+      }
       uses_own_logins = uses_own_logins || std::ranges::count(image.acl, "auth", &zk::AclEntry::scheme) > 0;
     } else if (destination_.inherits_acl(at) && znode.raises_counter() && (granted & zk::permission::admin) == 0) {
       // Give up the counter. Temporary admin access would let the caller read the password hashes in the inherited ACL.

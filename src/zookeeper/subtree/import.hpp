@@ -6,6 +6,7 @@
 
 #include "zookeeper/subtree/acl_trials.hpp"
 #include "zookeeper/subtree/destination.hpp"
+#include "zookeeper/subtree/review.hpp"
 #include "zookeeper/subtree/step_writer.hpp"
 
 namespace quorate::subtree {
@@ -17,6 +18,8 @@ struct ImportOptions {
   // Preserve versions, times, the order of czxids and all counters, or else write nothing (U-306). This requires
   // Existing::only_root and with_counters, and cannot be combined with is_dry_run.
   bool keeps_stats = false;
+  // If set, nothing is written unless the plan is the reviewed one, and each write checks the znode that it changes.
+  std::optional<Review> review{};
 };
 
 // Writes znodes into the tree for a load, a copy or a move (U-301). It checks as much as possible before the first
@@ -28,7 +31,7 @@ class Import : Machine<void> {
   Import(Context& context, history::Subtree znodes, ImportOptions options);
 
   // Plans and checks the writes without changing any znode. Call Context::prepare() first. Fails with the errors of
-  // Destination, AclTrials and StepWriter::pack().
+  // Destination, check_review(), AclTrials and StepWriter::pack().
   void prepare(zk::Callback<void> done);
   // Sends the writes, and fails with the errors of StepWriter::write(). After a failure, the temporary ACL entries are
   // removed. Znodes that were created with such an entry are deleted with their descendants, because their final ACLs
@@ -65,7 +68,8 @@ class Import : Machine<void> {
   void delete_granted_subtrees(zk::Error failure);
   void take_back_grants(zk::Error failure);
 
-  const bool overwrites_;
+  const std::optional<Review> review_;
+  const bool is_forced_;
   const bool with_counters_;
   const bool is_dry_run_;
   const bool keeps_stats_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "support/base/text.hpp"
+#include "zookeeper/http_api/sessions/reviewed_call.hpp"
 
 namespace quorate::http_api {
 
@@ -34,14 +35,16 @@ void RemovalCall::remove(std::int64_t czxid) {
                                                   .version = static_cast<std::int32_t>(request().integer("version")),
                                                   .czxid = czxid,
                                                   .descendants_max = request().count("descendants"),
-                                                  .pause_at = after_ms(host().now(), deleting_ms)})
+                                                  .pause_at = after_ms(host().now(), deleting_ms),
+                                                  .unchanged_since = unchanged_since(request())})
       .start([this](const zk::Result<void>& removed) { answer(removed); });
 }
 
 void RemovalCall::answer(const zk::Result<void>& removed) {
   const std::size_t deleted = removal_->deleted();
   if (!removed) {
-    refuse(removed.error(), deleted == 0 ? "" : fmt::format(" Znodes that were already deleted: {}.", deleted));
+    refuse(as_reviewed(context(), request(), removed.error()),
+           deleted == 0 ? "" : fmt::format(" Znodes that were already deleted: {}.", deleted));
     return;
   }
   is_paused_ = !removal_->is_complete();

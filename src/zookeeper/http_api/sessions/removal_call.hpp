@@ -8,8 +8,8 @@
 
 namespace quorate::http_api {
 
-// Carries out a znode/delete that may have descendants, for about a second. The next call for the same path continues
-// in the same session, so that the history shows all parts as one command.
+// Carries out a znode/delete that may have descendants or was reviewed, for about a second. The next call for the same
+// path continues in the same session, so that the history shows all parts as one command.
 class RemovalCall final : public OperationCall {
  public:
   RemovalCall(http_api::Host& host, const ApiCall& request, const std::string& path)

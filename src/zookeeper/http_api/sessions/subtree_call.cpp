@@ -10,6 +10,7 @@
 #include "support/base/generic/collect.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/http_api/reads/subtree_export.hpp"
+#include "zookeeper/http_api/sessions/reviewed_call.hpp"
 #include "zookeeper/tree/acl/acl.hpp"
 
 namespace quorate::http_api {
@@ -125,7 +126,17 @@ subtree::ImportOptions SubtreeCall::import_options(subtree::Existing existing) {
     look([path, caller = request().caller()](const tree::Tree& tree) { return read_whole_acl(tree, caller, path); },
          std::move(done));
   };
-  return {.destination = {.existing = existing, .whole_acl_of = whole_acl_of}, .is_dry_run = is_dry_run_};
+  subtree::ImportOptions options{.destination = {.existing = existing, .whole_acl_of = whole_acl_of},
+                                 .is_dry_run = is_dry_run_};
+  if (reviewed_plan(request()) || unchanged_since(request())) {
+    options.review = {.plan = reviewed_plan(request()),
+                      .source = wanted_.path,
+                      .unchanged_since = unchanged_since(request()),
+                      .may_read = [this](const zk::Acl& acl) {
+                        return (granted_by(acl, request().caller()) & zk::permission::read) != 0;
+                      }};
+  }
+  return options;
 }
 
 subtree::CopyOptions SubtreeCall::copy_options() {
@@ -161,7 +172,7 @@ void SubtreeCall::import_dump(zk::Result<dump::DumpImages> images) {
 void SubtreeCall::answer_import(const zk::Result<void>& imported, std::size_t skipped_ephemerals) {
   const subtree::Import& import = *import_;
   if (!imported) {
-    refuse(imported.error(),
+    refuse(as_reviewed(context(), request(), imported.error()),
            import.has_written() ? " A part of the file may be imported. Import it again for the rest." : "");
     return;
   }
@@ -185,6 +196,7 @@ void SubtreeCall::answer_import(const zk::Result<void>& imported, std::size_t sk
   json.field("creates", counts.created).field("changes", counts.updated).field("unchanged", counts.unchanged);
   json.field("skipped_ephemerals", skipped_ephemerals).field("acl_changes", acl_changes);
   json.field("locked_out", locked_out).field("changed", changed);
+  json.field("plan", hex_id(static_cast<std::int64_t>(subtree::plan_id(destination.plan()))));
   succeed(json.field("requests", import.writer().steps().size()).field("counters_restored", import.keeps_counters()));
 }
 
@@ -205,10 +217,11 @@ void SubtreeCall::answer_copy(const zk::Result<void>& copied) {
 void SubtreeCall::answer_move(const zk::Result<void>& moved) {
   const subtree::Move& move = *move_;
   if (!moved) {
-    refuse(moved.error(), context().cause() == subtree::Cause::destination_exists
-                              ? fmt::format(" If a move there has stopped halfway, finish it: {}.",
-                                            how_to_finish_move(wanted_.path, wanted_.to))
-                              : after_failed_move(move.state(), wanted_.path, wanted_.to));
+    refuse(as_reviewed(context(), request(), moved.error()),
+           context().cause() == subtree::Cause::destination_exists
+               ? fmt::format(" If a move there has stopped halfway, finish it: {}.",
+                             how_to_finish_move(wanted_.path, wanted_.to))
+               : after_failed_move(move.state(), wanted_.path, wanted_.to));
     return;
   }
   JsonWriter json;
@@ -221,7 +234,8 @@ void SubtreeCall::set_acl() {
   const auto answer = [this](const zk::Result<zk::Stat>& stat) {
     const subtree::AclChange& change = *acl_change_;
     if (!stat) {
-      refuse(stat.error(), change.has_written() ? " Some znodes below may already have the new ACL." : "");
+      refuse(as_reviewed(context(), request(), stat.error()),
+             change.has_written() ? " Some znodes below may already have the new ACL." : "");
       return;
     }
     JsonWriter json;
@@ -229,6 +243,7 @@ void SubtreeCall::set_acl() {
       json.field("zxid", hex_id(raw(context().scope().session().last_zxid())));
     }
     json.field("atomic", context().are_checks_atomic());
+    json.field("plan", hex_id(static_cast<std::int64_t>(change.plan_id())));
     succeed(json.field("changes", change.size()).field("requests", change.size()).field("counters_restored", true));
   };
   const subtree::AclChangeOptions options{.root = wanted_.path,
@@ -238,7 +253,8 @@ void SubtreeCall::set_acl() {
                                           .is_recursive = request().flag("recursive"),
                                           .is_dry_run = is_dry_run_,
                                           .skip = "/zookeeper",
-                                          .znodes_max = console_znodes_max};
+                                          .znodes_max = console_znodes_max,
+                                          .plan = reviewed_plan(request())};
   acl_change_.emplace(context(), options).start(answer);
 }
 
