@@ -3,7 +3,7 @@
 import { execFile } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -74,6 +74,27 @@ export async function startCluster({ servers = 3, settings = [] } = {}) {
       });
       if (!response.ok) throw new Error(`${route}: ${response.status} ${await response.text()}`);
       return response.json();
+    },
+    /** Kills a server, and waits until it is gone. */
+    async kill(server) {
+      await cluster.order("kill", server);
+      await until("the process to end", () =>
+        fetch(`${cluster.url(server)}/livez`).then(
+          () => false,
+          () => true,
+        ),
+      );
+    },
+    /** Waits until each of these servers has recorded a later moment than this one (docs/internals/formats/incidents.md). */
+    async recorded(...wanted) {
+      const now = Date.now();
+      await until("the records", () => {
+        const files = readdirSync(directory, { recursive: true })
+          .filter((name) => name.endsWith("/incidents"))
+          .sort();
+        const timeOf = (server) => readFileSync(join(directory, files[server - 1])).readBigUInt64LE(20);
+        return files.length === servers && wanted.every((server) => timeOf(server) > now + 500);
+      });
     },
     async stop() {
       if (child.exitCode === null && child.kill()) await once(child, "exit");

@@ -198,13 +198,7 @@ test("a killed leader shows up within 2 s, and the page survives the others too"
   await page.waitForFunction(() => window.pausedMs > 0);
   await until("it to lead, even after an election", () => cluster.api("leader/transfer", { server: leader }));
   const began = Date.now();
-  await cluster.order("kill", leader);
-  await until("the process to end", () =>
-    fetch(`${cluster.url(leader)}/livez`).then(
-      () => false,
-      () => true,
-    ),
-  );
+  await cluster.kill(leader);
   await page.evaluate(() => (window.pausedMs = 0));
   await rowOf(page, "Members", `Server ${leader}`).getByText("down", { exact: true }).waitFor();
   context.diagnostic(`shown ${Date.now() - began} ms after the order to kill`);

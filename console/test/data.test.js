@@ -103,6 +103,7 @@ test("a long list is paged, works by keyboard, and is deleted after a confirmati
   await button("Delete").click();
   assert.ok(await button("Delete 106 znodes").isDisabled());
   await page.getByLabel("to confirm").fill("long");
+  await button("Delete 106 znodes").click({ trial: true });
   await page.keyboard.press("Enter");
   await page.getByText("Deleted /long and 105 descendants.").waitFor();
   await assert.rejects(read("/long"), /NoNode/);
@@ -135,7 +136,6 @@ test("the history shows the diff of a change, and a delete is undone after its p
   await client("rm", "-r", "/shop/config");
   await page.goto(`${cluster.url()}/#/data?path=/shop&tab=history`);
   await heading("/shop").waitFor();
-  await button("Subtree").click();
   await page.getByLabel("Kind of change").selectOption("deletes");
   await until(
     "only the delete to be listed",
@@ -218,6 +218,8 @@ test("an undo with a conflict waits until that is skipped, and says what still d
   await client("rm", "/tasks/done");
   await visit("/tasks");
   await button("History").click();
+  await button("This znode").click();
+  await until("the move alone to be listed", async () => (await button("Undo").count()) === 1);
   await button("Undo").click();
   await button("Show the plan for all of them").click();
   await page.getByRole("list", { name: "Plan" }).getByText("may have taken its place").waitFor();

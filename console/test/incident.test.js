@@ -1,8 +1,6 @@
 // Looking back at an incident after all servers have restarted.
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { launch, open, screenshot } from "./browser.js";
 import { startCluster, until } from "./cluster.js";
@@ -15,48 +13,22 @@ after(() => Promise.all([browser?.close(), cluster?.stop()]));
 
 const healthy = () => until("a healthy cluster", async () => (await cluster.api("cluster")).state === "healthy");
 
-async function kill(server) {
-  await cluster.order("kill", server);
-  await until("the process to end", () =>
-    fetch(`${cluster.url(server)}/livez`).then(
-      () => false,
-      () => true,
-    ),
-  );
-}
-
-/** Waits until each of the servers has recorded a later moment than this one (docs/internals/formats/incidents.md). */
-async function recorded(...servers) {
-  const now = Date.now();
-  await until("the records", () => {
-    const files = readdirSync(cluster.directory, { recursive: true })
-      .filter((name) => name.endsWith("/incidents"))
-      .sort();
-    return (
-      files.length === 3 &&
-      servers.every(
-        (server) => readFileSync(join(cluster.directory, files[server - 1])).readBigUInt64LE(20) > now + 500,
-      )
-    );
-  });
-}
-
 test("a lost quorum is found with its length after every server was killed", async () => {
   await healthy();
-  await recorded(1, 2, 3);
+  await cluster.recorded(1, 2, 3);
   const beforeLoss = Date.now();
-  await kill(1);
-  await kill(2);
+  await cluster.kill(1);
+  await cluster.kill(2);
   const lost = Date.now();
   await until("the outage to last", () => Date.now() > lost + OUTAGE_MS);
-  await recorded(3);
-  await kill(3); // The only witness dies while the outage is open.
+  await cluster.recorded(3);
+  await cluster.kill(3); // The only witness dies while the outage is open.
   for (const server of [1, 2, 3]) await until("the start", () => cluster.order("start", server));
   await healthy();
   const longestMs = Date.now() - beforeLoss;
   for (const server of [1, 2, 3]) {
-    await recorded(1, 2, 3);
-    await kill(server);
+    await cluster.recorded(1, 2, 3);
+    await cluster.kill(server);
     await until("the start", () => cluster.order("start", server));
     await healthy();
   }

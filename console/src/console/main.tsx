@@ -1,12 +1,13 @@
 // The console's frame: navigation between the pages, and the login.
 
 import { type JSX, render } from "preact";
-import { useEffect } from "preact/hooks";
+import { useEffect, useReducer } from "preact/hooks";
 import { Header } from "../common/header";
 import "./shell/shell.css";
 import { AccessPage } from "./access/page";
 import { DataPage } from "./data/page";
 import { LocksPage } from "./locks/page";
+import { HoldCounter } from "./shell/dialog";
 import { ClusterLabel } from "./shell/label";
 import { LoginButton, LoginProvider, useLogin } from "./shell/login";
 import { link, useRoute } from "./shell/route";
@@ -49,6 +50,8 @@ function Console(): JSX.Element {
   const current = useRoute().page || "cluster";
   const { login, error } = useLogin();
   const { title, Page } = (Object.hasOwn(PAGES, current) && PAGES[current]) || { title: "Not found", Page: Missing };
+  // When a login ends, the page stays for as long as one of its dialogs has something to lose.
+  const [holds, countHold] = useReducer((count: number, step: number) => count + step, 0);
   const place = login?.cluster_name ? `${login.cluster_name} · ${title}` : title;
   useEffect(() => void (document.title = `${place} · ${location.host} · Quorate`), [place]);
   return (
@@ -65,7 +68,11 @@ function Console(): JSX.Element {
         <span class="spacer" />
         <LoginButton />
       </Header>
-      <main>{!login ? <ErrorNotice error={error} /> : login.may_read ? <Page /> : <LoginRequired />}</main>
+      <HoldCounter.Provider value={countHold}>
+        <main>
+          {login?.may_read || holds > 0 ? <Page /> : login ? <LoginRequired /> : <ErrorNotice error={error} />}
+        </main>
+      </HoldCounter.Provider>
     </>
   );
 }

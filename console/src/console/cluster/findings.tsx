@@ -9,6 +9,11 @@ import { Time } from "./survey";
 
 /** The server looks at every znode for them. */
 const POLL_MS = 60_000;
+/** A next step changes as the operator follows it, which the members' states do not always show. */
+const STEP_POLL_MS = 10_000;
+
+export const useDoctor = (): Polled<Examination> =>
+  usePoll("doctor", {}, ({ step }) => (step.id === "none" ? POLL_MS : STEP_POLL_MS));
 
 /** The tone of a finding. A note has none. */
 export const toneOfSeverity = (severity?: string): string =>
@@ -16,7 +21,7 @@ export const toneOfSeverity = (severity?: string): string =>
 
 /** Reads the doctor's answer, and again whenever the state of the cluster or of a member changes. */
 export function useExamination(cluster: Cluster): Polled<Examination> {
-  const examination = usePoll("doctor", {}, POLL_MS);
+  const examination = useDoctor();
   const state = [
     cluster.state,
     ...cluster.members.map(({ id, status, problem }) => `${id} ${status} ${!problem}`),

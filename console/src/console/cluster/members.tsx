@@ -2,10 +2,9 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { post } from "../shell/api";
+import { Dialog } from "../shell/dialog";
 import { count, duration } from "../shell/format";
-import { useLogin } from "../shell/login";
-import { Dialog } from "../shell/widgets";
+import { useChange, useLogin } from "../shell/login";
 import { Swatch } from "./chart";
 import type { Cluster, Member } from "./model";
 import { type Column, FoldingTable, latency, NONE } from "./survey";
@@ -45,6 +44,7 @@ function flushOf({ report }: Member): JSX.Element | string {
 
 export function Members({ cluster, onChange }: { cluster: Cluster; onChange: () => void }): JSX.Element {
   const { withLogin } = useLogin();
+  const change = useChange();
   const [successor, setSuccessor] = useState<string>();
   const mayLead = (member: Member): boolean =>
     cluster.leader !== null && member.id !== cluster.leader && member.voter && member.status === "up";
@@ -87,7 +87,7 @@ export function Members({ cluster, onChange }: { cluster: Cluster; onChange: () 
     },
   ];
   const transfer = async (server: string): Promise<void> => {
-    await post("leader/transfer", { server });
+    await change("leader/transfer", { server });
     setSuccessor(undefined);
     onChange();
   };

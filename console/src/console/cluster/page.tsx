@@ -2,17 +2,18 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { type Polled, usePoll } from "../shell/api";
+import { type ApiError, type Polled, usePoll } from "../shell/api";
 import { count, duration } from "../shell/format";
 import { ErrorNotice } from "../shell/widgets";
 import { Chart } from "./chart";
-import { Findings, useExamination } from "./findings";
+import { Findings, useDoctor, useExamination } from "./findings";
 import { Health } from "./health";
 import { SECONDS_KEPT, useHistory, valueAt } from "./history";
 import { Members } from "./members";
 import { MigrationPanel, toneOfMigration, useMigration } from "./migration";
 import type { Cluster, LeaderChange, Measure, Outage } from "./model";
 import { Resources } from "./resources";
+import { NextStep } from "./step";
 import { type Column, compact, Figure, FoldingTable, latency, NONE, Segments, Time } from "./survey";
 import "./cluster.css";
 
@@ -189,6 +190,7 @@ function Overview({ cluster, error, reload }: Polled<Cluster> & { cluster: Clust
       )}
       <div class={error ? "stack stale" : "stack"}>
         {!error && <Findings {...examination} />}
+        {!error && <NextStep examination={examination.data} />}
         {migration && <MigrationPanel cluster={cluster} data={migration} />}
         <Resources cluster={cluster} examination={examination.data} />
         <Figures cluster={cluster} />
@@ -220,8 +222,18 @@ function Overview({ cluster, error, reload }: Polled<Cluster> & { cluster: Clust
   );
 }
 
+/** A server that has not started yet knows nothing of the members' load, but the doctor can say what it waits for. */
+function Starting({ error }: { error: ApiError }): JSX.Element {
+  return (
+    <div class="stack">
+      <ErrorNotice error={error} />
+      <NextStep examination={useDoctor().data} />
+    </div>
+  );
+}
+
 export function ClusterPage(): JSX.Element {
   const polled = usePoll("cluster", { seconds: 4 }, POLL_MS);
   if (polled.data) return <Overview {...polled} cluster={polled.data} />;
-  return polled.error ? <ErrorNotice error={polled.error} /> : <p class="empty">Asking the members…</p>;
+  return polled.error ? <Starting error={polled.error} /> : <p class="empty">Asking the members…</p>;
 }

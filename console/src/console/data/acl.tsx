@@ -3,12 +3,14 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { type ApiError, asApiError, get, type Schema } from "../shell/api";
+import { Dialog } from "../shell/dialog";
 import { counted } from "../shell/format";
-import { useLogin } from "../shell/login";
+import { useChange, useLogin } from "../shell/login";
 import { visibleName } from "../shell/visible";
-import { Checkbox, Dialog, ErrorNotice } from "../shell/widgets";
+import { Checkbox, ErrorNotice } from "../shell/widgets";
 import { AclSentence, aclText, allowed } from "./details";
-import { type ChangeProps, useChange } from "./dialogs";
+import type { ChangeProps } from "./dialogs";
+import { askingAgain } from "./reviewed";
 import type { AclEntry, Permission, Znode } from "./znode";
 
 const PERMISSIONS: Permission[] = ["read", "write", "create", "delete", "admin"];
@@ -95,7 +97,7 @@ function EntryRow({
         </div>
       </td>
       {PERMISSIONS.map((each) => (
-        <td>
+        <td data-title={each}>
           <input
             type="checkbox"
             aria-label={each}
@@ -163,6 +165,8 @@ function Entries({ rows, onChange }: { rows: Row[]; onChange: (rows: Row[]) => v
 interface Review {
   entries: AclEntry[];
   granted: Permission[];
+  /** The dry run of a change for the whole subtree. */
+  subtree?: Schema<"AclChanged">;
 }
 
 /** What the user can no longer do under the new ACL, if that includes taking it back or seeing the znode. */
@@ -219,19 +223,23 @@ export function AclDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element 
   const textOf = (entries: AclEntry[]): string => entries.map(aclText).join("\n");
   const submit = async (): Promise<void> => {
     if (!base) return;
-    if (!review) {
-      const entries: AclEntry[] = [];
-      for (const row of rows) entries.push(await entryOf(row));
+    const entries = review?.entries ?? [];
+    for (const row of review ? [] : rows) entries.push(await entryOf(row));
+    const wanted = { path, acl: textOf(entries), version: base.stat.aversion, czxid: base.stat.czxid, recursive };
+    const makeReview = async (): Promise<void> => {
+      const { granted } = await change("acl/preview", { acl: wanted.acl });
+      const subtree = recursive ? await change("znode/acl", { ...wanted, dry_run: true }) : undefined;
       setConfirmed(false);
-      return setReview({ entries, ...(await change("acl/preview", { acl: textOf(entries) })) });
-    }
-    const { changes } = await change("znode/acl", {
-      path,
-      acl: textOf(review.entries),
-      version: base.stat.aversion,
-      czxid: base.stat.czxid,
-      recursive,
-    });
+      setReview({ entries, granted, subtree });
+    };
+    if (!review) return makeReview();
+    const { changes } = await change("znode/acl", { ...wanted, plan: review.subtree?.plan }).catch(
+      async (thrown: unknown) => {
+        if (asApiError(thrown).code !== "PlanChanged") throw thrown;
+        await makeReview().catch(() => Promise.reject(thrown));
+        throw askingAgain(thrown);
+      },
+    );
     onDone(
       `Changed the ACL of ${changes === 1 ? visibleName(path) : `${visibleName(path)} and ${counted(changes - 1, "descendant")}`}.`,
       path,
@@ -244,7 +252,7 @@ export function AclDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element 
     <Dialog
       wide
       title={`Access to ${visibleName(path)}`}
-      action={review ? `Apply to ${counted(recursive ? descendants + 1 : 1, "znode")}` : "Review changes"}
+      action={review ? `Apply to ${counted(review.subtree?.changes ?? 1, "znode")}` : "Review changes"}
       danger={warning !== undefined}
       disabled={
         rows.length === 0 ||
@@ -253,6 +261,8 @@ export function AclDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element 
         (warning !== undefined && !isConfirmed)
       }
       hasDraft={isEdited}
+      reviewed={review}
+      cancel={review ? undefined : "closes"}
       extra={
         review && (
           <button type="button" onClick={() => setReview(undefined)}>

@@ -1,33 +1,27 @@
 // The dialogs that edit, create and delete znodes. Each works on the znode as it was when the dialog opened.
 
 import type { JSX } from "preact";
-import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { ApiError, asApiError, type Body, get, post } from "../shell/api";
+import { useMemo, useState } from "preact/hooks";
+import { ApiError, asApiError, type Body, get, type Schema } from "../shell/api";
+import { Dialog } from "../shell/dialog";
 import { count, counted } from "../shell/format";
-import { useLogin } from "../shell/login";
+import { useChange } from "../shell/login";
 import { visibleName } from "../shell/visible";
-import { Dialog, InvisibleNotice } from "../shell/widgets";
+import { InvisibleNotice } from "../shell/widgets";
 import { Diff } from "./diff";
 import { draftOf, Editor, valueOf } from "./editor";
 import { bytesOf, toHex, toText } from "./encoding";
+import { useReviewedSubtree } from "./reviewed";
 import { problemOf, syntaxOf } from "./syntax";
 import { childPath, nameOf, parentOf, type Znode } from "./znode";
+
+const DESCENDANTS_MAX = 2 ** 32 - 1;
 
 export interface ChangeProps {
   znode: Znode;
   /** `next` is the znode to select. */
-  onDone: (message: string, next: string) => void;
+  onDone: (message: string, next: string, more?: { isWarning?: boolean; takeBack?: Schema<"UndoTarget"> }) => void;
   onClose: () => void;
-}
-
-/** Posts a change. If the login has ended, it asks for a new one and keeps the dialog's input. */
-export function useChange(): typeof post {
-  const { askForLogin } = useLogin();
-  return (route, body) =>
-    post(route, body).catch((error) => {
-      if (asApiError(error).status === 401) askForLogin();
-      throw error;
-    });
 }
 
 export function EditDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element {
@@ -60,6 +54,9 @@ export function EditDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element
       const { code } = asApiError(error);
       if (code !== "BadVersion" && code !== "Recreated") throw error;
       const current = await get("znode", { path });
+      // An earlier attempt, whose answer was lost, may be what has changed the znode.
+      if (code === "BadVersion" && toHex(bytesOf(current)) === toHex(after))
+        return onDone(`${visibleName(path)} already has this value, in version ${current.stat.version}.`, path);
       setBase(current);
       const what = code === "Recreated" ? "deleted this znode and created it again" : "changed this znode";
       throw new ApiError(
@@ -84,6 +81,7 @@ export function EditDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element
       danger={problem !== undefined}
       hasDraft={!isUnchanged}
       disabled={!after || isUnchanged}
+      reviewed={isReviewing && base}
       extra={isReviewing && back}
       onSubmit={save}
       onClose={onClose}
@@ -140,7 +138,7 @@ export function CreateDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
       title={`Add a child to ${visibleName(znode.path)}`}
       action="Create"
       disabled={!value || name === ""}
-      hasDraft={draft.text !== ""}
+      hasDraft={name !== "" || draft.text !== ""}
       onSubmit={create}
       onClose={onClose}
     >
@@ -174,38 +172,40 @@ export function CreateDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
 
 export function DeleteDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element {
   const change = useChange();
-  const { path, stat } = znode;
-  const descendants = znode.descendants ?? stat.num_children;
+  const { seen, isReady, reviewed, binding, onFailure, waiver, isWaived } = useReviewedSubtree(znode);
+  const { path, stat } = seen;
+  const descendants = seen.descendants ?? stat.num_children;
   const [typed, setTyped] = useState("");
-  const [deleted, setDeleted] = useState(0);
-  const isOpen = useRef(true);
-  // The cleanup of useEffect would wait for the next paint, and another batch could be deleted meanwhile.
-  useLayoutEffect(() => () => void (isOpen.current = false), []);
-  const remove = async (): Promise<void> => {
-    for (let total = deleted; isOpen.current;) {
-      const step = await change("znode/delete", {
-        path,
-        version: stat.version,
-        czxid: stat.czxid,
-        descendants: descendants - total,
-      });
+  // After a refusal, `seen` counts only what is left.
+  const [progress, setProgress] = useState({ of: seen, deleted: 0, total: 0 });
+  const deleted = progress.of === seen ? progress.deleted : 0;
+  const remove = async (signal: AbortSignal): Promise<void> => {
+    let [part, total] = [deleted, progress.total];
+    while (!signal.aborted) {
+      const extent = isWaived
+        ? { version: -1, descendants: DESCENDANTS_MAX }
+        : { version: stat.version, descendants: Math.max(0, descendants - part) };
+      const step = await change("znode/delete", { path, ...extent, ...binding }).catch(onFailure);
+      part += step.deleted;
       total += step.deleted;
-      setDeleted(total);
-      if (step.done)
-        return onDone(
-          total === 1
-            ? `Deleted ${visibleName(path)}.`
-            : `Deleted ${visibleName(path)} and ${counted(total - 1, "descendant")}.`,
-          parentOf(path),
-        );
+      setProgress({ of: seen, deleted: part, total });
+      if (step.done) {
+        const below = total > 1 ? ` and ${counted(total - 1, "descendant")}` : "";
+        return onDone(`Deleted ${visibleName(path)}${below}.`, parentOf(path));
+      }
     }
+    onDone(`Stopped after ${counted(total, "znode")} below ${visibleName(path)}. Those stay deleted.`, path, {
+      isWarning: true,
+    });
   };
   return (
     <Dialog
       danger
       title={`Delete ${visibleName(path)}?`}
       action={`Delete ${counted(descendants + 1, "znode")}`}
-      disabled={descendants > 0 && typed !== nameOf(path) && typed !== visibleName(nameOf(path))}
+      disabled={!isReady || (descendants > 0 && typed !== nameOf(path) && typed !== visibleName(nameOf(path)))}
+      reviewed={reviewed}
+      cancel={descendants > 0 ? "stops" : undefined}
       onSubmit={remove}
       onClose={onClose}
     >
@@ -228,6 +228,7 @@ export function DeleteDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
           />
         </label>
       )}
+      {waiver}
       {deleted > 0 && (
         <label class="field">
           {count(deleted)} deleted so far

@@ -1,7 +1,7 @@
 // One field that jumps to a path or searches below the selected znode.
 
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { usePoll } from "../shell/api";
 import { counted } from "../shell/format";
 import { link, navigate } from "../shell/route";
@@ -49,14 +49,18 @@ export function Finder({ selected, onSearch }: { selected: string; onSearch: (se
   );
 }
 
-export function SearchResults(props: {
+interface ResultsProps {
+  /** Each new object is a new search, even for the same text. */
   search: Search;
+  /** The search is repeated when it changes. */
+  revision: number;
   selected: string;
   onSearch: (search?: Search) => void;
-}): JSX.Element {
-  const { search } = props;
+}
+
+export function SearchResults(props: ResultsProps): JSX.Element {
   const [inData, setInData] = useState(false);
-  const { data, error } = usePoll("search", { ...search, data: inData }, Infinity);
+  const attempt = useMemo(() => ({}), [props.search, props.revision]);
   return (
     <section class="stack results" aria-label="Search results">
       <div class="row">
@@ -68,6 +72,15 @@ export function SearchResults(props: {
           Back to the tree
         </button>
       </div>
+      <Matches key={attempt} {...props} inData={inData} />
+    </section>
+  );
+}
+
+function Matches({ search, inData, ...props }: ResultsProps & { inData: boolean }): JSX.Element {
+  const { data, error } = usePoll("search", { ...search, data: inData }, Infinity);
+  return (
+    <>
       <ErrorNotice error={error} />
       <p class="muted" role="status">
         {data
@@ -96,6 +109,6 @@ export function SearchResults(props: {
           </li>
         ))}
       </ul>
-    </section>
+    </>
   );
 }

@@ -120,24 +120,23 @@ function HistoryRow({ row, kind, onUndo }: { row: Row; kind: Filters["kind"]; on
 
 interface HistoryProps {
   path: string;
-  exists: boolean;
   /** The list is read again when it changes. */
   revision: number;
   onUndo: OnUndo;
 }
 
-export function History({ path, exists, revision, onUndo }: HistoryProps): JSX.Element {
-  const [chosen, choose] = useState<string>();
+export function History({ path, revision, onUndo }: HistoryProps): JSX.Element {
+  // The changes of a znode itself do not include the deletes of its children.
+  const [scope, choose] = useState("Subtree");
   const [limit, setLimit] = useState(ROWS_STEP);
   const [filters, setFilters] = useState<Filters>({});
-  const scope = chosen ?? (exists ? "This znode" : "Subtree");
   // It is not polled, because a quiet znode's history means reading the whole journal.
   const { data, error, reload } = usePoll(
     "history",
     { path, recursive: scope !== "This znode", entries: true, ...filters, limit },
     Infinity,
   );
-  useEffect(() => void (revision > 0 && data && reload()), [revision]);
+  useEffect(() => void (revision > 0 && (data ?? error) && reload()), [revision]);
   return (
     <section class="card stack" aria-label="History">
       <div class="row">

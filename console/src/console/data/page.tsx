@@ -120,7 +120,12 @@ export function DataPage(): JSX.Element {
   const [revision, setRevision] = useState(0);
   const [change, setChange] = useState<{ Dialog: ChangeDialog; znode: Znode }>();
   const [undo, setUndo] = useState<UndoTarget>();
-  const [outcome, setOutcome] = useState<{ message: string; path: string; takeBack?: UndoTarget }>();
+  const [outcome, setOutcome] = useState<{
+    message: string;
+    path: string;
+    isWarning?: boolean;
+    takeBack?: UndoTarget;
+  }>();
   const open = (Dialog: ChangeDialog): void => {
     setOutcome(undefined);
     if (znode && Dialog === ExportDialog) setChange({ Dialog, znode });
@@ -133,9 +138,9 @@ export function DataPage(): JSX.Element {
     setRevision((old) => old + 1);
     reload();
   };
-  const done = (message: string, next: string, takeBack?: UndoTarget): void => {
+  const done: ChangeProps["onDone"] = (message, next, more) => {
     close();
-    setOutcome({ message, path: next, takeBack });
+    setOutcome({ message, path: next, ...more });
     navigate("data", { path: next });
   };
   return (
@@ -143,7 +148,7 @@ export function DataPage(): JSX.Element {
       <div class="card stack browser">
         <Finder selected={path} onSearch={setSearch} />
         {search ? (
-          <SearchResults search={search} selected={path} onSearch={setSearch} />
+          <SearchResults search={search} revision={revision} selected={path} onSearch={setSearch} />
         ) : (
           <Tree
             selected={path}
@@ -161,7 +166,7 @@ export function DataPage(): JSX.Element {
           {znode && <Actions znode={znode} onOpen={open} />}
         </div>
         {outcome?.path === path && (
-          <p class="notice good" role="status">
+          <p class={outcome.isWarning ? "notice warn" : "notice good"} role="status">
             {outcome.message}{" "}
             {outcome.takeBack && (
               <button onClick={() => withLogin(() => setUndo(outcome.takeBack))}>Take it back</button>
@@ -178,16 +183,10 @@ export function DataPage(): JSX.Element {
           <span class="spacer" />
           {znode && <SubtreeActions znode={znode} onOpen={open} />}
         </div>
-        {error && !tab && <Unreadable error={error} />}
+        {error && (!tab || error.code === "Unreachable") && <Unreadable error={error} />}
         {znode?.stale && <StaleNotice />}
         {tab && (znode || error) && (
-          <History
-            key={path}
-            path={path}
-            exists={error?.code !== "NoNode"}
-            revision={revision}
-            onUndo={(target) => withLogin(() => setUndo(target))}
-          />
+          <History key={path} path={path} revision={revision} onUndo={(target) => withLogin(() => setUndo(target))} />
         )}
         {znode && !tab && <Value key={path} znode={znode} />}
         {znode && !tab && (

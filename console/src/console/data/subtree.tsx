@@ -3,15 +3,20 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { asApiError, getText, type Schema } from "../shell/api";
+import { Dialog } from "../shell/dialog";
 import { count, counted } from "../shell/format";
+import { useChange } from "../shell/login";
 import { visibleName } from "../shell/visible";
-import { Checkbox, Dialog, InvisibleNotice } from "../shell/widgets";
-import { type ChangeProps, useChange } from "./dialogs";
+import { Checkbox, InvisibleNotice } from "../shell/widgets";
+import type { ChangeProps } from "./dialogs";
 import { fromText } from "./encoding";
+import { askingAgain, isOutdated, useReviewedSubtree } from "./reviewed";
 import { nameOf, type Znode } from "./znode";
 
 /** The admin port's limit for a request, less room for the other parameters. */
 const IMPORT_BYTES_MAX = 4 * 2 ** 20 - 16_384;
+
+const fitsImport = (dump: string): boolean => fromText(JSON.stringify(dump)).length <= IMPORT_BYTES_MAX;
 
 type ImportPlan = Schema<"Imported">;
 
@@ -54,20 +59,38 @@ function PathField({
 
 export function ExportDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element {
   const [withAcls, setWithAcls] = useState(true);
-  const download = async (): Promise<void> => {
-    const text = await getText("subtree/export", { path: znode.path, no_acl: !withAcls });
+  const download = async (signal: AbortSignal): Promise<void> => {
+    const wanted = { path: znode.path, no_acl: !withAcls };
+    // The file should be current, but an old one is better than none while there is no quorum.
+    const unlessUnavailable = (thrown: unknown): undefined => {
+      if (asApiError(thrown).status !== 503) throw thrown;
+    };
+    const current = await getText("subtree/export", { ...wanted, read_level: "linearizable" }).catch(unlessUnavailable);
+    const text = current ?? (await getText("subtree/export", wanted));
+    if (signal.aborted) return;
     const anchor = Object.assign(document.createElement("a"), {
       href: URL.createObjectURL(new Blob([text], { type: "application/json" })),
       download: `${nameOf(znode.path) || "root"}.json`,
     });
     anchor.click();
     setTimeout(() => URL.revokeObjectURL(anchor.href), 60_000);
-    onDone(`Exported ${counted(JSON.parse(text).znodes.length, "znode")} to ${anchor.download}.`, znode.path);
+    const warnings = [
+      !current && "No leader has confirmed that this server is up to date, so the file may lack the latest changes.",
+      !fitsImport(text) && "The file is too large for the console's Import. Use quorate load to import it.",
+    ].filter(Boolean);
+    const exported = `Exported ${counted(JSON.parse(text).znodes.length, "znode")} to ${anchor.download}.`;
+    onDone([exported, ...warnings].join(" "), znode.path, { isWarning: warnings.length > 0 });
   };
   return (
-    <Dialog title={`Export ${visibleName(znode.path)}`} action="Download" onSubmit={download} onClose={onClose}>
+    <Dialog
+      title={`Export ${visibleName(znode.path)}`}
+      action="Download"
+      cancel="closes"
+      onSubmit={download}
+      onClose={onClose}
+    >
       <p>
-        This saves {extent(znode)} as a file for Import or <code>quorate load</code>.
+        This saves {extent(znode)} as a file for <code>quorate load</code>. Import takes it too, up to about 3 MiB.
       </p>
       <Checkbox checked={withAcls} onChange={setWithAcls}>
         Include the ACLs, with their password hashes
@@ -89,7 +112,7 @@ async function readDump(file: File): Promise<string> {
     throw new Error("This file is not text in UTF-8 or UTF-16.");
   }
   if (text.includes("\0")) throw new Error("This file holds NUL bytes. Save it as UTF-8.");
-  if (fromText(JSON.stringify(text)).length > IMPORT_BYTES_MAX) throw tooLarge;
+  if (!fitsImport(text)) throw tooLarge;
   return text;
 }
 
@@ -135,13 +158,16 @@ export function ImportDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
   const { dump, plan } = review?.of === input ? review : { dump: undefined, plan: undefined };
   const submit = async (): Promise<void> => {
     const wanted = { path: input.path, no_acl: !input.withAcls, dump: dump ?? (await readDump(input.file!)) };
-    if (!plan)
-      return setReview({
-        of: input,
-        dump: wanted.dump,
-        plan: await change("subtree/import", { ...wanted, dry_run: true }),
-      });
-    const done = await change("subtree/import", { ...wanted, overwrite: plan.changes > 0 });
+    const makePlan = async (): Promise<void> =>
+      setReview({ of: input, dump: wanted.dump, plan: await change("subtree/import", { ...wanted, dry_run: true }) });
+    if (!plan) return makePlan();
+    const done = await change("subtree/import", { ...wanted, overwrite: true, plan: plan.plan }).catch(
+      async (thrown: unknown) => {
+        if (!isOutdated(thrown)) throw thrown;
+        await makePlan().catch(() => Promise.reject(thrown));
+        throw askingAgain(thrown);
+      },
+    );
     onDone(
       `Created ${counted(done.creates, "znode")} and overwrote ${count(done.changes)}.${remarks(done)}`,
       input.path,
@@ -158,6 +184,8 @@ export function ImportDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
       action={action}
       danger={plan && plan.changes > 0}
       disabled={!input.file || (plan && plan.creates + plan.changes === 0)}
+      reviewed={plan}
+      cancel={plan ? undefined : "closes"}
       onSubmit={submit}
       onClose={onClose}
     >
@@ -180,7 +208,8 @@ export function ImportDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
 
 function TransferDialog({ znode, verb, onDone, onClose }: ChangeProps & { verb: "Copy" | "Move" }): JSX.Element {
   const change = useChange();
-  const { path, stat } = znode;
+  const { seen, isReady, reviewed, binding, onFailure, waiver } = useReviewedSubtree(znode);
+  const { path } = seen;
   const [to, setTo] = useState(verb === "Copy" ? `${path}-copy` : path);
   const [withAcls, setWithAcls] = useState(true);
   // The user's consent counts only for the path that the server has refused.
@@ -189,12 +218,12 @@ function TransferDialog({ znode, verb, onDone, onClose }: ChangeProps & { verb: 
     const done = await change(verb === "Move" ? "subtree/move" : "subtree/copy", {
       path,
       to,
-      czxid: stat.czxid,
+      ...binding,
       no_acl: !withAcls,
       drop_protection: exposure?.to === to && exposure.isAccepted,
     }).catch((thrown: unknown) => {
       if (asApiError(thrown).code === "LessGuarded") setExposure({ to, isAccepted: false });
-      throw thrown;
+      return onFailure(thrown);
     });
     onDone(
       `${verb === "Copy" ? "Copied" : "Moved"} ${counted(done.creates, "znode")} from ${visibleName(path)} to ${visibleName(to)}.${remarks(done)}`,
@@ -206,18 +235,20 @@ function TransferDialog({ znode, verb, onDone, onClose }: ChangeProps & { verb: 
       title={`${verb} ${visibleName(path)}`}
       action={verb}
       danger={verb === "Move"}
-      disabled={to === path || to === ""}
+      disabled={!isReady || to === path || to === ""}
+      reviewed={reviewed}
       onSubmit={submit}
       onClose={onClose}
     >
       <p>
-        This {verb === "Copy" ? "copies" : "moves"} {extent(znode)}. Versions and times start again.
+        This {verb === "Copy" ? "copies" : "moves"} {extent(seen)}. Versions and times start again.
         {verb === "Move" && " Clients that watch the old path see it deleted."}
       </p>
       <PathField label="New path" value={to} onChange={setTo} />
       <Checkbox checked={withAcls} onChange={setWithAcls}>
         Keep the ACLs. Otherwise, the znodes get that of the new parent.
       </Checkbox>
+      {waiver}
       {exposure?.to === to && (
         <Checkbox checked={exposure.isAccepted} onChange={(isAccepted) => setExposure({ to, isAccepted })}>
           Drop the protection. More clients may then read or change the znodes.

@@ -3,11 +3,13 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Schema, usePoll } from "../shell/api";
+import { Dialog } from "../shell/dialog";
 import { count, counted } from "../shell/format";
+import { useChange } from "../shell/login";
 import { visibleMessage, visibleName } from "../shell/visible";
-import { Checkbox, Dialog, ErrorNotice } from "../shell/widgets";
+import { Checkbox, ErrorNotice } from "../shell/widgets";
 import { ChangeDetails } from "./change";
-import { useChange } from "./dialogs";
+import type { ChangeProps } from "./dialogs";
 
 export type UndoTarget = Schema<"UndoTarget">;
 type Action = Schema<"UndoAction">;
@@ -110,7 +112,7 @@ function PlanView({ plan, total }: { plan: Plan; total: number }): JSX.Element {
 
 interface UndoProps {
   target: UndoTarget;
-  onDone: (message: string, path: string, takeBack?: UndoTarget) => void;
+  onDone: ChangeProps["onDone"];
   onClose: () => void;
 }
 
@@ -126,8 +128,11 @@ interface PlanProps extends UndoProps {
 
 function PlanDialog({ target, onWhole, onDone, onClose }: PlanProps): JSX.Element {
   const change = useChange();
-  const [skipsConflicts, setSkipsConflicts] = useState(false);
   const { data: plan, error, reload } = usePoll("undo/plan", { ...target }, Infinity);
+  // The consent to skip conflicts counts only for the plan and the conflicts that were shown with it.
+  const shown = plan && JSON.stringify([plan.plan, plan.conflicts_total, plan.conflict_reasons]);
+  const [skipped, setSkipped] = useState<string>();
+  const skipsConflicts = shown !== undefined && skipped === shown;
   const total = plan ? plan.creates + plan.changes + plan.deletes : 0;
   const undo = async (): Promise<void> => {
     if (!plan) return;
@@ -140,7 +145,7 @@ function PlanDialog({ target, onWhole, onDone, onClose }: PlanProps): JSX.Elemen
           ...done.warnings,
         ].join(" "),
         target.path,
-        done.take_back[0],
+        { takeBack: done.take_back[0] },
       );
     } catch (thrown) {
       reload();
@@ -153,6 +158,7 @@ function PlanDialog({ target, onWhole, onDone, onClose }: PlanProps): JSX.Elemen
       title={`${target.only === "deletes" ? "Restore what was deleted" : "Undo the changes"} within ${visibleName(target.path)}?`}
       action="Apply this plan"
       disabled={total === 0 || (plan?.conflicts_total !== 0 && !skipsConflicts)}
+      reviewed={shown}
       onSubmit={undo}
       onClose={onClose}
     >
@@ -167,7 +173,7 @@ function PlanDialog({ target, onWhole, onDone, onClose }: PlanProps): JSX.Elemen
         </p>
       ))}
       {plan && plan.conflicts_total > 0 && total > 0 && (
-        <Checkbox checked={skipsConflicts} onChange={setSkipsConflicts}>
+        <Checkbox checked={skipsConflicts} onChange={(skips) => setSkipped(skips ? shown : undefined)}>
           Skip the conflicts, and undo the rest
         </Checkbox>
       )}

@@ -3,12 +3,13 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { Identity, latency, MissingMembers, NONE } from "../cluster/survey";
-import { post, type Schema, usePoll } from "../shell/api";
+import { type Schema, usePoll } from "../shell/api";
+import { Dialog } from "../shell/dialog";
 import { count, counted, dateTime } from "../shell/format";
-import { useLogin } from "../shell/login";
+import { useChange, useLogin } from "../shell/login";
 import { link } from "../shell/route";
 import { visibleName } from "../shell/visible";
-import { Dialog, ErrorNotice } from "../shell/widgets";
+import { ErrorNotice } from "../shell/widgets";
 
 export type Session = Schema<"Session">;
 
@@ -23,9 +24,10 @@ export function StateBadge({ session }: { session: Session }): JSX.Element {
 
 export function EndButton({ session, onEnded }: { session: Session; onEnded: () => void }): JSX.Element {
   const { withLogin } = useLogin();
+  const change = useChange();
   const [isAsking, setAsking] = useState(false);
   const end = async (): Promise<void> => {
-    await post("session/end", { id: session.id });
+    await change("session/end", { id: session.id });
     setAsking(false);
     onEnded();
   };

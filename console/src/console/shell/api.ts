@@ -41,6 +41,16 @@ export class ApiError extends Error {
   }
 }
 
+/** The failure of a change that may have been made all the same, wholly or in part. */
+export class UnknownOutcome extends ApiError {}
+
+const UNKNOWN_OUTCOME_STATUS = 424;
+const MAY_HAVE_HAPPENED = "The request may or may not have taken effect.";
+/** After this long without an answer, a page that follows the server says that it no longer does. */
+const LATE_MS = 2500;
+/** A route that is polled less often than this may be slow by its nature. */
+const FOLLOWING_MS_MAX = 8000;
+
 export const asApiError = (error: unknown): ApiError =>
   error instanceof ApiError ? error : new ApiError(0, "Error", error instanceof Error ? error.message : String(error));
 
@@ -74,17 +84,24 @@ async function request(target: string, timeoutMs: number, body?: string): Promis
     });
     text = await response.text();
   } catch {
-    const outcome = body === undefined ? "" : " The request may or may not have taken effect.";
-    throw new ApiError(0, "Unreachable", `The server at ${location.host} does not answer.${outcome}`);
+    const message = `The server at ${location.host} does not answer.`;
+    if (body === undefined) throw new ApiError(0, "Unreachable", message);
+    throw new UnknownOutcome(0, "Unreachable", `${message} ${MAY_HAVE_HAPPENED}`);
   }
   if (!response.headers.get("Content-Type")?.startsWith("application/json")) {
-    throw new ApiError(response.status, "Unavailable", text.trim().slice(0, 300) || `HTTP status ${response.status}`);
+    const isPlain = response.headers.get("Content-Type")?.startsWith("text/plain");
+    const message = (isPlain && text.trim().slice(0, 300)) || `The answer has the HTTP status ${response.status}.`;
+    // A proxy that gives up on the server cannot know what the server has done.
+    if (body !== undefined && response.status >= 500)
+      throw new UnknownOutcome(response.status, "Unavailable", `${message} ${MAY_HAVE_HAPPENED}`);
+    throw new ApiError(response.status, "Unavailable", message);
   }
   if (response.ok) return text;
   const answer: Schema<"Error"> = JSON.parse(text);
   if (answer.error === "LoginExpired" && token === sessionStorage.getItem("token")) setToken(undefined);
   if (answer.error === "LoginRequired") dispatchEvent(new Event(LOGIN_REQUIRED));
-  throw new ApiError(response.status, answer.error, answer.message);
+  const Failure = response.status === UNKNOWN_OUTCOME_STATUS ? UnknownOutcome : ApiError;
+  throw new Failure(response.status, answer.error, answer.message);
 }
 
 export function queryString(parameters: Parameters): string {
@@ -93,11 +110,42 @@ export function queryString(parameters: Parameters): string {
   return given.map(([name, value], position) => `${position === 0 ? "?" : "&"}${name}=${encode(value)}`).join("");
 }
 
+type LeveledRoute = {
+  [R in ReadRoute]: Operations<"get">[R] extends { parameters: { query?: infer T } }
+    ? "read_level" extends keyof NonNullable<T>
+      ? [NonNullable<T>] extends [never]
+        ? never
+        : R
+      : never
+    : never;
+}[ReadRoute];
+
+// The pages show the state of their own server, which needs no quorum. That server has applied every change that it has
+// confirmed to this tab. The type makes sure that no route is forgotten.
+const LEVELED: Record<LeveledRoute, true> = {
+  access: true,
+  "access/check": true,
+  acl: true,
+  changes: true,
+  children: true,
+  history: true,
+  locks: true,
+  search: true,
+  session: true,
+  sessions: true,
+  "subtree/export": true,
+  "undo/plan": true,
+  znode: true,
+};
+
+const readTarget = (route: string, parameters: Parameters): string =>
+  route + queryString(route in LEVELED ? { read_level: "session", ...parameters } : parameters);
+
 /** All three reject with an ApiError. */
 export const get = <R extends ReadRoute>(route: R, parameters: Query<R>): Promise<Answer<R>> =>
-  request(route + queryString(parameters), 15_000).then(JSON.parse);
+  request(readTarget(route, parameters), 15_000).then(JSON.parse);
 export const getText = <R extends ReadRoute>(route: R, parameters: Query<R>): Promise<string> =>
-  request(route + queryString(parameters), 60_000);
+  request(readTarget(route, parameters), 60_000);
 export const post = <R extends ChangeRoute>(route: R, body: Body<R>): Promise<AnswerOf<Operations<"post">[R]>> =>
   request(route, 60_000, JSON.stringify(body)).then(JSON.parse);
 
@@ -108,7 +156,10 @@ export interface Polled<T> {
   reload: () => void;
 }
 
-/** Reads a route now, after each change of login, and `intervalMs` after each answer while the tab is visible. */
+/**
+ * Reads a route now, after each change of login, and `intervalMs` after each answer while the tab is visible. If it
+ * follows the server closely, an answer that is late counts as an error until it comes.
+ */
 export function usePoll<R extends ReadRoute>(
   route: R,
   parameters: Query<R>,
@@ -118,16 +169,24 @@ export function usePoll<R extends ReadRoute>(
   const [state, setState] = useState<{ target: string; data?: Answer<R>; error?: ApiError }>({ target });
   const [round, setRound] = useState(0);
   const reload = useCallback(() => setRound((count) => count + 1), []);
+  const isFollowing = useRef(false);
   const interval = useRef(intervalMs);
   interval.current = intervalMs;
   useEffect(() => {
     let isCurrent = true;
     let timer = 0;
+    const noteSilence = (): void => {
+      const message = `The server at ${location.host} does not answer. What this page shows may be out of date.`;
+      const error = new ApiError(0, "Unreachable", message);
+      setState((old) => (old.target === target && old.data && !old.error ? { ...old, error } : old));
+    };
     const poll = async (): Promise<void> => {
       let pauseMs = typeof interval.current === "number" ? interval.current : 2000;
+      if (isFollowing.current) timer = setTimeout(noteSilence, LATE_MS);
       try {
         const data = await get(route, parameters);
         if (typeof interval.current !== "number") pauseMs = interval.current(data);
+        isFollowing.current = pauseMs <= FOLLOWING_MS_MAX;
         if (isCurrent) setState({ target, data });
       } catch (thrown) {
         const error = asApiError(thrown);
@@ -135,6 +194,7 @@ export function usePoll<R extends ReadRoute>(
         if (isCurrent)
           setState((old) => ({ target, error, data: passes && old.target === target ? old.data : undefined }));
       }
+      clearTimeout(timer);
       if (isCurrent && pauseMs !== Infinity) timer = setTimeout(() => document.hidden || poll(), pauseMs);
     };
     const resume = (): void => void (document.hidden || reload());

@@ -2,8 +2,8 @@
 
 import { type ComponentChildren, createContext, type JSX } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, LOGIN_REQUIRED, post, type Schema, setToken, usePoll } from "./api";
-import { Dialog } from "./widgets";
+import { type ApiError, asApiError, LOGIN_REQUIRED, post, type Schema, setToken, usePoll } from "./api";
+import { Dialog } from "./dialog";
 
 export type Login = Schema<"Login">;
 
@@ -21,19 +21,30 @@ const nothing = (): void => undefined;
 const Context = createContext<LoginState>({ withLogin: nothing, askForLogin: nothing });
 export const useLogin = (): LoginState => useContext(Context);
 
+/** Posts a change. If the login has ended, it asks for a new one and keeps the dialog's input. */
+export function useChange(): typeof post {
+  const { askForLogin } = useLogin();
+  return (route, body) =>
+    post(route, body).catch((error) => {
+      if (asApiError(error).status === 401) askForLogin();
+      throw error;
+    });
+}
+
 const SCHEME_NAMES: Record<string, string> = { digest: "Digest", sasl: "SASL", x509: "Client certificate" };
 
 function LoginDialog(props: { schemes: Login["schemes"]; onDone: () => void; onClose: () => void }): JSX.Element {
   const [scheme, setScheme] = useState(props.schemes[0]);
   const user = useRef<HTMLInputElement>(null);
   const password = useRef<HTMLInputElement>(null);
-  const submit = async (): Promise<void> => {
+  const submit = async (signal: AbortSignal): Promise<void> => {
     const answer = await post("login", { scheme, user: user.current?.value, password: password.current?.value });
+    if (signal.aborted) return;
     setToken(answer.token);
     props.onDone();
   };
   return (
-    <Dialog title="Log in" action="Log in" disabled={!scheme} onSubmit={submit} onClose={props.onClose}>
+    <Dialog title="Log in" action="Log in" disabled={!scheme} cancel="closes" onSubmit={submit} onClose={props.onClose}>
       <p class="muted">
         {scheme
           ? "The console acts as this ZooKeeper identity, and ACLs apply to it."

@@ -1,8 +1,7 @@
 // Small parts that all pages use.
 
 import type { ComponentChildren, JSX } from "preact";
-import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, asApiError } from "./api";
+import type { ApiError } from "./api";
 import { visibleMessage, visibleName } from "./visible";
 
 export function ErrorNotice({ error }: { error?: ApiError }): JSX.Element | null {
@@ -70,110 +69,5 @@ export function Checkbox(props: {
       />
       <span>{props.children}</span>
     </label>
-  );
-}
-
-function DiscardQuestion({ onKeep, onDiscard }: { onKeep: () => void; onDiscard: () => void }): JSX.Element {
-  const keep = useRef<HTMLButtonElement>(null);
-  useLayoutEffect(() => {
-    const before = document.activeElement;
-    keep.current?.focus();
-    return () => void (before instanceof HTMLElement && before.focus());
-  }, []);
-  return (
-    <div class="notice warn row" role="alertdialog" aria-label="Discard your changes?">
-      <strong class="spacer">Discard your changes?</strong>
-      <button type="button" ref={keep} onClick={onKeep}>
-        Keep editing
-      </button>
-      <button type="button" class="danger" onClick={onDiscard}>
-        Discard
-      </button>
-    </div>
-  );
-}
-
-interface DialogProps {
-  title: string;
-  /** The label of the submit button. */
-  action: string;
-  danger?: boolean;
-  disabled?: boolean;
-  wide?: boolean;
-  /** It holds input that would be lost, so Escape and Cancel ask first. */
-  hasDraft?: boolean;
-  /** If it rejects, the dialog shows the error. It does not close the dialog by itself. */
-  onSubmit: () => Promise<void> | void;
-  onClose: () => void;
-  /** Further buttons, at the left. */
-  extra?: ComponentChildren;
-  children?: ComponentChildren;
-}
-
-/** A modal form that is open while it is rendered. Escape closes it, and the focus returns to where it was. */
-export function Dialog(props: DialogProps): JSX.Element {
-  const element = useRef<HTMLDialogElement>(null);
-  const titleId = useId();
-  const [isBusy, setBusy] = useState(false);
-  const [error, setError] = useState<ApiError>();
-  const [isAsking, setAsking] = useState(false);
-  useLayoutEffect(() => {
-    const [dialog, opener] = [element.current, document.activeElement];
-    dialog?.showModal();
-    return () => {
-      dialog?.close();
-      if (opener instanceof HTMLElement) opener.focus();
-    };
-  }, []);
-  useLayoutEffect(() => {
-    const hold = (event: Event): void => event.preventDefault();
-    if (props.hasDraft) addEventListener("beforeunload", hold);
-    return () => removeEventListener("beforeunload", hold);
-  }, [props.hasDraft]);
-  const cancel = (event: Event): void => {
-    event.preventDefault();
-    if (props.hasDraft) setAsking(!isAsking);
-    else props.onClose();
-  };
-  // A browser lets a page refuse only the first of two cancel events in a row, so the key is taken before it becomes one.
-  const escape = (event: KeyboardEvent): void =>
-    void (event.key === "Escape" && !event.defaultPrevented && cancel(event));
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    if (isBusy || props.disabled) return;
-    setBusy(true);
-    setError(undefined);
-    try {
-      await props.onSubmit();
-    } catch (thrown) {
-      setError(asApiError(thrown));
-    }
-    setBusy(false);
-  };
-  return (
-    <dialog
-      ref={element}
-      class={props.wide ? "wide" : ""}
-      aria-labelledby={titleId}
-      onCancel={cancel}
-      onKeyDown={escape}
-    >
-      <form class="stack" onSubmit={submit}>
-        <h2 id={titleId}>{props.title}</h2>
-        {props.children}
-        <ErrorNotice error={error} />
-        {isAsking && <DiscardQuestion onKeep={() => setAsking(false)} onDiscard={props.onClose} />}
-        <div class="row">
-          {props.extra}
-          <span class="spacer" />
-          <button type="button" onClick={cancel}>
-            Cancel
-          </button>
-          <button class={props.danger ? "primary destructive" : "primary"} disabled={props.disabled} aria-busy={isBusy}>
-            {props.action}
-          </button>
-        </div>
-      </form>
-    </dialog>
   );
 }
