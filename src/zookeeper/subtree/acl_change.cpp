@@ -1,6 +1,7 @@
 #include "zookeeper/subtree/acl_change.hpp"
 
 #include "zookeeper/subtree/acl_trials.hpp"
+#include "zookeeper/subtree/review.hpp"
 
 namespace quorate::subtree {
 
@@ -8,7 +9,8 @@ void AclChange::start(zk::Callback<zk::Stat> done) {
   done_ = std::move(done);
   // The sync keeps a lagging server from hiding znodes, which would keep their old ACL.
   context_.prepare(then([this] {
-    if (const zk::Result<void> upgraded = options_.czxid < 0 ? zk::Result<void>() : context_.check_upgraded();
+    if (const zk::Result<void> upgraded =
+            options_.czxid < 0 && !options_.plan ? zk::Result<void>() : context_.check_upgraded();
         !upgraded) {
       finish(std::unexpected(upgraded.error()));
     } else if (options_.is_recursive) {
@@ -39,7 +41,8 @@ void AclChange::list_paths() {
 
 void AclChange::read_acls() {
   context_.host().begin_step("checking permissions", "znodes", paths_.size());
-  czxids_.assign(paths_.size(), options_.czxid);
+  czxids_.assign(paths_.size(), options_.plan ? 0 : options_.czxid);
+  aversions_.assign(paths_.size(), zk::any_version);
   context_.read_each<zk::NodeAcl>(
       paths_.size(), [this](std::size_t at, auto done) { context_.scope().get_acl(paths_[at], std::move(done)); },
       [this](std::size_t at, const zk::Result<zk::NodeAcl>& found) { return take_acl(at, found); },
@@ -56,7 +59,9 @@ zk::Result<void> AclChange::take_acl(std::size_t position, const zk::Result<zk::
     return context_.refuse_recreated(path);
   }
   root_stat_ = position == 0 ? found->stat : root_stat_;
-  czxids_[position] = options_.czxid >= 0 ? found->stat.czxid : -1;
+  czxids_[position] = options_.czxid >= 0 || options_.plan ? found->stat.czxid : -1;
+  aversions_[position] = options_.plan ? found->stat.aversion : zk::any_version;
+  plan_id_ += acl_plan_share(path, found->stat);
   if (unlisted_.contains(position) && found->stat.num_children > 0) {
     return zk::error(zk::Code::no_auth, path + ": its ACL does not allow you to list its children");
   }
@@ -82,6 +87,8 @@ void AclChange::try_permissions() {
       then([this] {
         if (options_.aversion != zk::any_version && root_stat_.aversion != options_.aversion) {
           finish(zk::error(zk::Code::bad_version, options_.root + ": the ACL has another version"));
+        } else if (const zk::Result<void> same = check_plan_id(context_, options_.plan, plan_id_); !same) {
+          finish(std::unexpected(same.error()));
         } else if (options_.is_dry_run) {
           finish(root_stat_);
         } else {
@@ -111,7 +118,8 @@ void AclChange::write() {
       paths_.size() - 1, pipeline_depth,
       [this](std::size_t at, auto done) {
         const std::size_t position = paths_.size() - 1 - at;
-        context_.set_acl({.path = paths_[position], .czxid = czxids_[position]}, options_.acl, std::move(done));
+        context_.set_acl({.path = paths_[position], .czxid = czxids_[position], .aversion = aversions_[position]},
+                         options_.acl, std::move(done));
       },
       [this](std::size_t, const zk::Result<zk::Stat>& result) {
         context_.host().advance();
@@ -122,7 +130,8 @@ void AclChange::write() {
 }
 
 void AclChange::write_root() {
-  context_.set_acl({.path = options_.root, .czxid = options_.czxid, .aversion = options_.aversion}, options_.acl,
+  const std::int32_t aversion = options_.plan ? aversions_.front() : options_.aversion;
+  context_.set_acl({.path = options_.root, .czxid = czxids_.front(), .aversion = aversion}, options_.acl,
                    [this](const zk::Result<zk::Stat>& stat) {
                      if (code_of(stat) == zk::Code::no_node) {
                        check_root([this, stat] { finish(stat); });

@@ -21,6 +21,8 @@ struct AclChangeOptions {
   bool is_dry_run = false;
   std::string skip{};  // A subtree to leave out.
   std::size_t znodes_max = SIZE_MAX;
+  // The plan_id() of a dry run. If set, each znode must still be as it was then, and its setACL checks that.
+  std::optional<std::uint64_t> plan{};
 };
 
 // Sets the ACL of a subtree's znodes, children first (U-502). It is not atomic, but nothing is changed unless the root
@@ -35,6 +37,8 @@ class AclChange : Machine<zk::Stat> {
 
   // The number of znodes that get the ACL.
   [[nodiscard]] std::size_t size() const { return paths_.size(); }
+  // Identifies those znodes and the versions of their ACLs.
+  [[nodiscard]] std::uint64_t plan_id() const { return plan_id_; }
   [[nodiscard]] bool has_written() const { return has_written_; }
 
  private:
@@ -49,9 +53,11 @@ class AclChange : Machine<zk::Stat> {
 
   const AclChangeOptions options_;
   std::optional<Walk> walk_;
-  std::vector<std::string> paths_;    // The paths of the znodes to change, parents first.
-  std::set<std::size_t> unlisted_;    // The indexes in paths_ of the znodes whose children the session may not list.
-  std::vector<std::int64_t> czxids_;  // The czxid that each of those znodes must have, or -1 for any.
+  std::vector<std::string> paths_;       // The paths of the znodes to change, parents first.
+  std::set<std::size_t> unlisted_;       // The indexes in paths_ of the znodes whose children the session may not list.
+  std::vector<std::int64_t> czxids_;     // The czxid that each of those znodes must have, or -1 for any.
+  std::vector<std::int32_t> aversions_;  // The same for the ACL version.
+  std::uint64_t plan_id_ = 0;
   std::set<std::string> known_acls_;
   std::vector<std::size_t> tried_;  // For each distinct ACL, the index of one znode on which the permission is tested.
   zk::Stat root_stat_;

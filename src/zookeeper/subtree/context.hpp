@@ -34,6 +34,7 @@ enum class Cause : std::uint8_t {
   differs,             // A znode exists with other data or another ACL.
   conflict,            // An undo would overwrite a later change.
   missing_parent,
+  plan_changed,     // The znodes are no longer those that the user has reviewed.
   less_guarded,     // Grants guard the source of a copy or a move better than its destination.
   upgrade_pending,  // The operation has to wait until the cluster's upgrade is complete.
 };

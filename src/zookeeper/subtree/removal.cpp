@@ -15,7 +15,7 @@ void Removal::start(zk::Callback<void> done) {
   done_ = std::move(done);
   if (options_.root == "/") {
     finish(zk::error(zk::Code::bad_arguments, "the root cannot be deleted"));
-  } else if (options_.czxid < 0) {
+  } else if (options_.czxid < 0 && !options_.unchanged_since) {
     check_root();
   } else {
     context_.prepare(then([this] { check_root(); }));
@@ -25,7 +25,7 @@ void Removal::start(zk::Callback<void> done) {
 // Checks the root's czxid, and then tries to delete the root. If the session may not read the root, the check is
 // skipped, because deleting does not need the read permission.
 void Removal::check_root() {
-  if (options_.czxid < 0) {
+  if (options_.czxid < 0 && !options_.unchanged_since) {
     remove_root();
     return;
   }
@@ -34,11 +34,14 @@ void Removal::check_root() {
                        [this](const zk::Result<Found>& stat) {
                          if (!stat && stat.error().code != zk::Code::no_auth) {
                            finish(outcome_of(stat));
-                         } else if (stat && *stat && (*stat)->czxid != options_.czxid) {
+                         } else if (stat && *stat && options_.czxid >= 0 && (*stat)->czxid != options_.czxid) {
                            finish(context_.refuse_recreated(options_.root));
                          } else if (!stat) {
                            context_.note_separate_check("needs the read permission");
                            remove_root();
+                         } else if (const auto same = note_unchanged(options_.root, stat->value_or(zk::Stat{}));
+                                    !same) {
+                           finish(same);
                          } else {
                            guard_and_remove_root();
                          }
@@ -60,7 +63,11 @@ void Removal::remove_root() {
 
 // Every delete checks the root, because a rival may recreate the whole subtree with the same names.
 void Removal::remove(const std::string& path, std::int32_t version, zk::Callback<void> done) {
-  send_transaction(context_, {.guards = guards_, .operations = {zk::Op::remove(path, version)}},
+  std::vector<client::Guard> guards = guards_;
+  if (const auto seen = mzxids_.find(path); seen != mzxids_.end()) {
+    guards.push_back({.path = path, .mzxid = seen->second});
+  }
+  send_transaction(context_, {.guards = std::move(guards), .operations = {zk::Op::remove(path, version)}},
                    [this, done = std::move(done)](const zk::Result<void>& removed) mutable {
                      const bool is_recreated = !guards_.empty() && code_of(removed) == zk::Code::bad_version &&
                                                removed.error().failed_operation == 0U;
@@ -109,7 +116,19 @@ zk::Result<void> Removal::check_count(std::size_t descendants) const {
   return {};
 }
 
+zk::Result<void> Removal::note_unchanged(const std::string& path, const zk::Stat& stat) {
+  if (!options_.unchanged_since) {
+    return {};
+  }
+  if (stat.mzxid > *options_.unchanged_since) {
+    return zk::error(zk::Code::bad_version, path + " was created or changed after the review");
+  }
+  mzxids_[path] = stat.mzxid;
+  return {};
+}
+
 void Removal::list() {
+  mzxids_.clear();
   paths_.clear();
   unreadable_.clear();
   is_partial_pass_ = false;
@@ -121,6 +140,8 @@ void Removal::list() {
         }
         if (znode.denied) {
           unreadable_.push_back(znode.path);
+        } else if (const zk::Result<void> same = note_unchanged(znode.path, znode.stat); !same) {
+          return std::unexpected(same.error());
         }
         if (znode.depth > 0) {
           paths_.push_back(std::move(znode.path));

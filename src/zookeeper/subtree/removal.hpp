@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -20,6 +21,9 @@ struct RemovalOptions {
   // If set, the removal lists and deletes a few thousand znodes at a time, which needs little memory, and stops after
   // this time. Otherwise it lists the whole subtree before its first delete.
   std::optional<MonoTime> pause_at{};
+  // If set, the removal stops with bad_version at a readable znode that was created or set after this zxid. Each delete
+  // checks that itself.
+  std::optional<std::int64_t> unchanged_since{};
 };
 
 // Deletes a subtree, children first (U-501). It is not atomic. Nothing is deleted unless the root has the expected
@@ -44,15 +48,17 @@ class Removal : Machine<void> {
   void remove(const std::string& path, std::int32_t version, zk::Callback<void> done);
   void on_root(zk::Result<void> removed);
   [[nodiscard]] zk::Result<void> check_count(std::size_t descendants) const;
+  [[nodiscard]] zk::Result<void> note_unchanged(const std::string& path, const zk::Stat& stat);
   void list();
   void check_unreadable();
   void remove_descendants();
 
   const RemovalOptions options_;
   std::optional<Walk> walk_;
-  std::vector<client::Guard> guards_;    // The check of the root's czxid, if there is one.
-  std::vector<std::string> paths_;       // The descendants to delete in this pass, parents first.
-  std::vector<std::string> unreadable_;  // The members of paths_ that the session may not read.
+  std::vector<client::Guard> guards_;           // The check of the root's czxid, if there is one.
+  std::vector<std::string> paths_;              // The descendants to delete in this pass, parents first.
+  std::vector<std::string> unreadable_;         // The members of paths_ that the session may not read.
+  std::map<std::string, std::int64_t> mzxids_;  // With unchanged_since, what each znode must have when it is deleted.
   bool is_partial_pass_ = false;
   bool has_begun_ = false;  // The root was found to exist. From then on, no_node for the root counts as success.
   int futile_passes_ = 0;

@@ -73,6 +73,12 @@ inline Param czxid_parameter() {
       "answer has a warning.");
 }
 
+inline Param unchanged_since_parameter() {
+  return Param::id("unchanged_since", 0, INT64_MAX,
+                   "The zxid of the answer that you have reviewed. The change stops with PlanChanged at a znode of the "
+                   "subtree that was created or set later.");
+}
+
 inline Param read_level_parameter() {
   return Param::choice("read_level", "session linearizable lease",
                        "How recent the answer must be. At level session it is whatever this server has applied.");

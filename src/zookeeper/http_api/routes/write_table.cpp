@@ -31,7 +31,7 @@ ApiRoutes znode_write_rows() {
                           "Give either data or data_hex.")),
       for_data(post_route(
           "znode/delete", "Delete a znode or a subtree", "Deleted",
-          {path_parameter(), version, czxid_parameter(),
+          {path_parameter(), version, czxid_parameter(), unchanged_since_parameter(),
            Param::integer("descendants", 0, UINT32_MAX, "The most descendants that may be deleted with it.")
                .by_default("0")},
           "One request deletes for about a second. While done is false, repeat it with descendants reduced by "

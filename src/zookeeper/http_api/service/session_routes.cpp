@@ -132,7 +132,7 @@ void add_write_routes(Handlers& routes, Gateway& gateway) {
   routes.emplace("znode/set", [&gateway](const ApiCall& call) { submit_writes(gateway, call, "set"); });
   routes.emplace("znode/delete",
                  [&gateway, deletes = std::make_shared<CallTurns>(gateway.host())](const ApiCall& call) {
-                   if (call.integer("descendants") == 0) {
+                   if (call.integer("descendants") == 0 && !call.parameter("unchanged_since")) {
                      submit_writes(gateway, call, "delete");
                    } else if (const std::optional<zk::Op> operation = operation_parameters(call, "delete", false)) {
                      gateway.submit(std::make_shared<RemovalCall>(gateway.host(), call, operation->path), *deletes);

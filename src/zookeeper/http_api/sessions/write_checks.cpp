@@ -23,6 +23,9 @@ HttpRefusal refusal_of(const zk::Error& error, subtree::Cause cause) {
     case subtree::Cause::conflict:
       std::tie(status, code) = std::pair(409, "Conflict");
       break;
+    case subtree::Cause::plan_changed:
+      std::tie(status, code) = std::pair(409, "PlanChanged");
+      break;
     case subtree::Cause::upgrade_pending:
       std::tie(status, code) = std::pair(409, "Refused");
       break;
