@@ -59,7 +59,7 @@ ApiRoutes znode_write_rows() {
           "the present one deletes it, and creates it again with its ACL.")),
       for_data(post_route(
           "znode/delete", "Delete a znode or a subtree", "Deleted",
-          {path_parameter(), version, czxid_parameter(),
+          {path_parameter(), version, czxid_parameter(), unchanged_since_parameter(),
            Param::integer("descendants", 0, UINT32_MAX, "The most descendants that may be deleted with it.")
                .by_default("0"),
            session, sequence},

@@ -77,7 +77,7 @@ void add_write_routes(Handlers& routes, Gateway& gateway) {
   });
   routes.emplace("znode/delete",
                  [&gateway, deletes = std::make_shared<CallTurns>(gateway.host())](const ApiCall& call) {
-                   if (call.integer("descendants") == 0) {
+                   if (call.integer("descendants") == 0 && !call.parameter("unchanged_since")) {
                      submit_writes(gateway, call, "delete");
                    } else {
                      submit_removal(gateway, *deletes, call);
