@@ -79,7 +79,7 @@ class ModelSteps {
   }
 
   bool succeeds(tree::Operation operation) {
-    static constexpr tree::AclEntry open{.permissions = tree::permission::all, .scheme = "world", .id = "anyone"};
+    static constexpr tree::AclEntry open{.permissions = tree::permission::all, .identity = {"world", "anyone"}};
     if (auto* const create = std::get_if<tree::Create>(&operation)) {
       create->acl = {&open, 1};
     }
