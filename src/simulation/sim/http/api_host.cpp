@@ -51,6 +51,7 @@ struct ApiHost::Link final : http_api::Connection {
 
 ApiHost::ApiHost(const Surroundings& around, ReplicaServer& server, Prng prng)
     : around_(around), server_(server), prng_(prng), hop_us_(prng_.between(10, 500)) {
+  settings_.request_bytes_max = replica::FrontConfig().frame_bytes_max;
   if (prng_.chance(1, 6)) {
     settings_.waiting_max = 1;  // The few contenders then find all slots taken (W-303).
   }

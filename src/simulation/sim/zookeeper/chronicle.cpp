@@ -36,7 +36,7 @@ Chronicle::Chronicle(Judges& judges) : judges_(judges), written_(1) {
 }
 
 void Chronicle::begin_with_lock_hold(std::int32_t timeout_ms) {
-  tree_.sessions[raw(replica::lock_hold_session)].timeout_ms = -timeout_ms;
+  tree_.sessions[raw(replica::lock_hold_session)] = {.password = {}, .timeout_ms = -timeout_ms, .generation = 0};
 }
 
 const Written* Chronicle::find(Zxid zxid) const {

@@ -17,6 +17,14 @@ constexpr std::int64_t container_check_ms = 1'000;
 constexpr std::uint64_t loops_max = 16;
 constexpr std::uint64_t main_loop_number = loops_max - 1;
 
+// A real hold is in a cluster's first snapshot. Simulated backups have none, so it is added to the empty tree, and
+// again after the first entry has replaced that tree.
+void add_lock_hold(const Knobs& knobs, tree::Tree& tree) {
+  if (knobs.lock_hold_ms > 0) {
+    (void)tree.put_back_session({.id = replica::lock_hold_session, .timeout_ms = -knobs.lock_hold_ms});
+  }
+}
+
 }  // namespace
 
 ReplicaProcess::ReplicaProcess(NodeId id, const Surroundings& around, const Chronicle& chronicle, Counters& counters,
@@ -38,9 +46,7 @@ formats::SnapshotSink ReplicaProcess::sink() {
 replica::Restored ReplicaProcess::with_loaded_tree(node::StoredLog stored) {
   if (raw(stored.log.snapshot.index) == 0) {
     loaded_ = tree::Tree(0);  // No snapshot is in use, so discard whatever was loaded from a damaged one.
-    if (const std::int32_t hold_ms = around_.knobs.lock_hold_ms; hold_ms > 0) {
-      (void)loaded_.put_back_session({.id = replica::lock_hold_session, .timeout_ms = -hold_ms});
-    }
+    add_lock_hold(around_.knobs, loaded_);
   }
   return replica::Restored::of(std::move(stored), std::move(loaded_));
 }
@@ -102,6 +108,9 @@ void ReplicaProcess::apply() {
     has_more = replica_->apply(1);
     const Index index = replica_->applied();
     if (index != before) {
+      if (index == Index{1}) {
+        add_lock_hold(around_.knobs, replica_->tree());
+      }
       around_.trace.apply(id_, around_.judges.committed_id(index));
       around_.judges.applied(replica_->core(), index, replica_->tree().digest());
       judge_stream(index);
