@@ -42,7 +42,7 @@ def a_put_creates_or_replaces(options):
         for path in ("/ann/a/b/c", "/ann/x/y"):
             up.post("znode/set", auth=bob, path=path, data="his", create=True, error="NoAuth")
         txn(up, op("put", "/x/y/z", data=""), op("check", "/none"), error="NoNode")
-        txn(up, op("put", "/x" * 20000, data=""), error="TooLarge")
+        txn(up, op("put", "/x" * 2000, data=""), error="TooLarge")
         same((read(up, "znode?path=/ann/a/b/c")["data"], up.client().exists("/x").error), ("2", NO_NODE), "the tree")
         waiting.until(lambda: any("znode=/ann/a/b\t" in each.read_text() for each in up.directory.glob("*.log")), 30,
                       "the audit log has the parent")

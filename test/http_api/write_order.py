@@ -13,14 +13,17 @@ from harness.fixture import Fixture
 UNKNOWN = 424
 
 
+def read(up, route, at=1):
+    login = {"Authorization": f"digest {up.ready['auth']}"}
+    return json.loads(web.get(up.port(at), f"/api/v1/{route}", login).body)
+
+
 def value(up, path, at=1):
-    return json.loads(web.get(up.port(at), f"/api/v1/znode?path={path}&read_level=linearizable").body).get("data")
+    return read(up, f"znode?path={path}&read_level=linearizable", at).get("data")
 
 
 def children(up, path):
-    client = up.client()
-    client.call(9, b"\0\0\0\1/")
-    return client.get(path).body[1].children
+    return read(up, f"znode?path={path}&read_level=linearizable")["stat"]["num_children"]
 
 
 def status(up, route, **body):
@@ -39,7 +42,7 @@ def until_known(up, route, at, **body):
 def a_write_whose_caller_has_hung_up_never_starts(options):
     """W-105"""
     with Fixture(options, "audit.enable=true") as up:
-        leader = int(json.loads(web.get(up.port(1), "/api/v1/cluster").body)["leader"])
+        leader = int(read(up, "cluster")["leader"])
         paused, own = 1 + leader % 3, up.session()
         up.post("znode/create", at=paused, session=own, path="/state", data="0")
 
@@ -108,7 +111,7 @@ def a_repeat_gets_the_first_answer(options):
             up.run("up", "kill", server)
             up.run("up", "start", server)
             same(until_known(up, "txn", server, **take), {**taken, "repeated": True}, f"the answer of {server}")
-        feed = json.loads(web.get(up.port(1), "/api/v1/changes?path=/jobs&recursive=true&zxid=0x1").body)["changes"]
+        feed = read(up, "changes?path=/jobs&recursive=true&zxid=0x1")["changes"]
         same([each["type"] for each in feed], ["created", "created", "deleted"], "the history")
 
 
@@ -180,7 +183,7 @@ def a_persistent_child_is_no_holder(options):
         for wait_ms in (0, 1, 1):
             message = up.post("lock/acquire", wait_ms=wait_ms, **own)["message"]
             check("0x0" not in message and "persistent child 'note0000000000'" in message, message)
-        (lock,) = json.loads(web.get(up.port(1), "/api/v1/locks?path=/l&exact=true").body)["locks"]
+        (lock,) = read(up, "locks?path=/l&exact=true")["locks"]
         same([each["holds"] for each in lock["contenders"]], [False, False], "who holds")
 
 
@@ -210,7 +213,8 @@ def level_13_refuses_what_it_cannot_log(options):
     """W-116"""
     with Fixture(options, "maxFeatureLevel=13", count=1) as up:
         own, waiter, write = {"session": up.session()}, {"session": up.session()}, [{"op": "create", "path": "/a"}]
-        for route, body in (("txn", {"operations": write, "sequence": 1}), ("txn", {"operations": write, "else": write}),
+        for route, body in (("txn", {"operations": write, "sequence": 1}),
+                            ("txn", {"operations": write, "else": write}),
                             ("txn", {"operations": [*write, {"op": "get", "path": "/"}]}),
                             ("znode/set", {"path": "/a", "data": "", "create": True}),
                             ("lock/acquire", {"path": "/a", "sequence": 1})):
