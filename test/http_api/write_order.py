@@ -107,6 +107,7 @@ def a_repeat_gets_the_first_answer(options):
             return sum(count > 1 for count in collections.Counter(each.parent for each in later).values()) == 3
         earlier, later = set(up.directory.rglob("*.snapshot")), set()
         waiting.until(is_in_snapshots, 60, "all servers have a later snapshot", 0.01)
+        up.run("backup", up.directory / "backup")  # It verifies the file against the digest.
         for server in (1, 2, 3):
             up.run("up", "kill", server)
             up.run("up", "start", server)

@@ -21,7 +21,7 @@ ACL = [(1, "ip", "192.0.2.1")]
 # that a new cluster could use.
 KINDS = {"Znodes": "client_request delete_container migration ZnodeImage StateImage import_znode",
          "Sequence counters": "widen_counters raise_counter", "ACLs": "AclImage guarded_set_acl",
-         "Sessions": "create_session resume_session expire_session SessionImage",
+         "Sessions": "create_session resume_session expire_session SessionImage transaction_plan",
          "Grants": "AccessRule change_access closed reads writes", "Revocations": "revoked", "Operators": "operates",
          "Groups": "refuse_change", "Corrections of the time": "correct_time TimeCorrection",
          None: "abandoned erase_history raise_level"}

@@ -61,7 +61,7 @@ USUAL_ERRORS = {"check_watches": -121, "remove_watches": -121, "delete_container
 
 def opcodes(site):
     levels = {name: level for level, bodies in requests(TEAM).items() for name in bodies}
-    same(set(levels) | {"create_session", "error"}, set(OPCODES), "the opcodes")
+    same(set(levels) | {"create_session", "error", "transaction_plan"}, set(OPCODES), "the opcodes")
     boss = site.session("boss")
     for (name, level), (who, held) in itertools.product(levels.items(), PEOPLE.items()):
         if who == "revoked":
@@ -77,6 +77,23 @@ def opcodes(site):
             error, reply = send(site.session(who), outer, body, between)
             same(error, USUAL_ERRORS.get(name, 0) if held >= level else NO_AUTH, f"{name} in {outer} by the {who}")
             check(held >= READ or SECRET.encode() not in reply, f"{name} shows the {who} {reply}")
+
+
+def planned_steps(site):
+    """W-110. The steps are a put, a get, a stat, and the release of a key that belongs to somebody else."""
+    boss = site.session("boss")
+    key = boss.create(f"{TEAM}/q_0__lock__", flags=3).body[0]
+    steps = {1: (WRITE, "create", create_body(fresh(boss))), 2: (READ, "check", path_and_number(fresh(boss), -1)),
+             3: (READ, "check", path_and_number(f"{TEAM}/absent", -1)), 5: (ANYONE, "remove", path_and_number(key, -1))}
+    for (kind, (level, name, body)), who in itertools.product(steps.items(), ("stranger", "reader", "writer")):
+        plan = buffer(integer(1000) + long(0) + integer(-1) + bytes([kind, 1]) + long(-1))
+        reply = send(site.session(who), "multi", multi_body([(OPCODES["transaction_plan"], plan),
+                                                             (OPCODES[name], body)]))[1]
+        # The header has 16 bytes, and the flag of the request's failure is the 15th byte of the body.
+        same(reply[30:39] == b"\1" + integer(0) + integer(NO_AUTH), PEOPLE[who] < level, f"step {kind} by the {who}")
+        same(SECRET.encode() in reply, kind == 2 and PEOPLE[who] >= READ, f"whether step {kind} shows the {who} it")
+    same(boss.exists(key).error, 0, "the key")
+    boss.delete(key)
 
 
 def requests_from_above(site):
@@ -251,7 +268,7 @@ def main():
         for case in (requests_from_above, watches, api_routes, admin_commands):
             report.run(case.__name__.replace("_", " "), case, site)
         site.access("close", "/")
-        for case in (opcodes, watches, api_routes, commands):
+        for case in (opcodes, planned_steps, watches, api_routes, commands):
             report.run(case.__name__.replace("_", " ") + " below a closed root", case, site)
     report.finish()
 

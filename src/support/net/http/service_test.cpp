@@ -161,6 +161,17 @@ TEST_F(HttpService, a_handler_that_takes_too_long_gets_503) {
   kept.get_future().get().send({});
 }
 
+TEST_F(HttpService, a_post_without_an_answer_has_an_unknown_outcome) {
+  std::promise<Responder> kept;
+  router_.add("POST", "/later", [&kept](const Request&, const Responder& responder) { kept.set_value(responder); });
+  router_.add("POST", "/never", [](const Request&, const Responder&) {});
+  start({.request_ms = 60'000, .answer_ms = 20});
+  EXPECT_THAT(exchange("POST /later HTTP/1.1\r\nContent-Length: 0\r\n\r\n"), StartsWith("HTTP/1.1 424"));
+  EXPECT_THAT(exchange("POST /never HTTP/1.1\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"),
+              StartsWith("HTTP/1.1 424"));
+  kept.get_future().get().send({});
+}
+
 TEST_F(HttpService, a_handler_that_has_made_progress_gets_more_time) {
   std::vector<Responder> kept;
   router_.add("GET", "/later", [&kept](const Request&, const Responder& responder) {
