@@ -429,6 +429,9 @@ TEST_F(Live, ThePastIsRead) {  // H-502
   const Stat first = must(create_with_parents(client, "/app/db/host", "old")).stat;
   if (order("kind") != "quorate") {
     EXPECT_EQ(code_of(get_at(client, "/app", {.zxid = first.czxid})), Code::unimplemented);
+    EXPECT_EQ(must(read_subtree_at(client, "/app")).znodes.at("/app/db/host").data, "old");  // U-407
+    EXPECT_EQ(must(read_subtree_at(client, "/app", {}, {.max_depth = 1})).znodes.size(), 2U);
+    EXPECT_EQ(code_of(get_at(client, "/app/missing", {})), Code::no_node);
     return;
   }
   Stat second;

@@ -14,7 +14,7 @@ NO_NODE, NO_AUTH, BAD_VERSION, NODE_EXISTS = -101, -102, -103, -110
 PERMISSIONS = {"read": 1, "write": 2, "create": 4, "delete": 8, "admin": 16}
 BOB, OLD_BOB, ANN = "bob:secret", "bob:former", "ann:secret"
 ADDRESSES = ("127.0.0.1", "127.0.0.2")  # The `ip` entries admit only the second.
-NO_VERSION = 1000
+NO_VERSION, GET_ACCESS = 1000, 7007
 
 
 def identity_of(login):
@@ -56,7 +56,12 @@ class Site:
         return done.stdout
 
     def ask(self, identity, path):
-        return self.api.get("access/check", identity=identity, path=path)
+        """Asks as the command does (A-304), because the admin port takes only 200 requests a second."""
+        scheme, _, name = ("world:anyone" if identity == "anyone" else identity).partition(":")
+        self.admin.send(GET_ACCESS, b"".join(map(protocol.buffer, (path, scheme, name))))
+        reply = protocol.Reader(self.admin.receive())
+        same((reply.integer(), reply.long(), reply.integer())[2], 0, "the error of getAccess")
+        return json.loads(reply.text())
 
 
 def passes(reply, *errors):
@@ -112,7 +117,7 @@ def the_command(site):
     check("read: yes, write: depends, create: yes, delete: no, admin: no" in said and "10.1.0.0/16" in said, said)
     check(digest_entry(BOB)[2][4:] not in said, "the hash is shown")
     same({**json.loads(site.access("check", "digest:bob", "/mixed", "--json")), "status": 200},
-         site.ask("digest:bob", "/mixed"), "the command's JSON")
+         site.api.get("access/check", identity="digest:bob", path="/mixed"), "the command's JSON")
     own = site.access("check", "digest:bob", "/mixed", login=("--auth", BOB))
     check("read: yes, write: depends" in own and "yours is not admitted" in own and "10.1" not in own, own)
     check("read: no" in site.access("check", "digest:bob", "/mixed", login=("--auth", OLD_BOB)), "a wrong password")
