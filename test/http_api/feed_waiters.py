@@ -1,4 +1,4 @@
-"""GET /api/v1/changes with 1,000 requests that wait at once (H-604)."""
+"""1,000 requests that wait at once, for the change feed (H-604) or for a list (W-504)."""
 
 import base64
 import contextlib
@@ -8,7 +8,7 @@ import resource
 import select
 
 from harness import cases, protocol, servers, waiting, web
-from harness.api import alone, create, digest_entry, root
+from harness.api import Api, alone, create, digest_entry, root
 from harness.cases import check, same
 
 WAITERS = 1000
@@ -45,6 +45,14 @@ class Follower:
         return waiting.until(found, 120, f"a change for {self.target}")
 
 
+class ListFollower(Follower):
+    """Its position is a tag."""
+
+    def ask(self, wait_ms=30_000):
+        self.link.request("GET", f"/api/v1/children?path=/services&data=true&tag={self.position}&wait_ms={wait_ms}")
+        return self
+
+
 def answered(followers):
     poller = select.poll()
     for follower in followers:
@@ -59,7 +67,8 @@ def await_full(server, followers, position):
         returned = answered(followers)
         for follower in returned:
             answer = follower.answer()  # Its wait is over, or the last extra request has taken its place.
-            check(answer.get("changes") == [] or answer.get("error") == "Busy", f"a request has got {answer}")
+            is_quiet = answer.get("changes") == [] or answer.get("tag") == follower.position
+            check(is_quiet or answer.get("error") == "Busy", f"a request has got {answer}")
             follower.ask()
         extra = Follower(server, "/quiet", position)
         with contextlib.closing(extra.link):
@@ -116,6 +125,25 @@ def a_thousand_wait(server, client, stack):
     waiting.until(lambda: late.ask(1).answer()["status"] == 200, 10, "a place is free", every=0.1)
 
 
+def a_thousand_wait_for_a_list(server, client, stack):
+    """They take the places of the feed's requests. The list is too long for one time slice."""
+    create(client, "/services")
+    for number in range(200):
+        create(client, f"/services/{number}", b"address")
+    start = root(server).get("changes", path="/")["next_zxid"]
+    tag = Api(server).get("children", path="/services", data="true")["tag"]
+    followers = [ListFollower(server, "/services", tag) for _ in range(WAITERS)]
+    for follower in followers:
+        stack.callback(follower.ask().link.close)
+    await_full(server, followers, start)
+    client.set("/services/0", b"moved")
+    others_are_served(server)
+    for follower in followers:
+        while (answer := follower.answer()).get("tag") == tag:  # On a slow machine a wait may have ended before.
+            follower.ask()
+        same(answer.get("children", [answer])[0].get("data"), "moved", "the first child")
+
+
 def a_quiet_wait_advances(server, client, stack):
     start = root(server).get("changes", path="/")["next_zxid"]
     follower = Follower(server, "/quiet", start).ask(500)
@@ -147,9 +175,9 @@ def main():
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     with alone(options, {}) as server:
-        for case in (a_quiet_wait_advances, a_thousand_wait):
+        for case in (a_quiet_wait_advances, a_thousand_wait_for_a_list, a_thousand_wait):
             name = case.__name__.replace("_", " ")
-            if case is a_thousand_wait and most < 8 * WAITERS:
+            if case is not a_quiet_wait_advances and most < 8 * WAITERS:
                 report.not_tested(name, "the limit of open files is below 8,000")
                 continue
             with contextlib.ExitStack() as stack:

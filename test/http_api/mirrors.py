@@ -94,7 +94,7 @@ def waits_for_a_znode(server, client):
     same(opened["data"], "3", "the value that has become readable")
     refused(wakes(api, "znode", lambda: client.delete("/w/x"), **at), 404, "NoNode")
     same(api.get("znode", path="/w", tag="", wait_ms=30_000)["status"], 200, "a first request with an empty tag")
-    for wrong in ({"tag": "1"}, {"wait_ms": 1}, {"tag": "1", "wait_ms": 1, "after": "a"}, {"after": "/x", **WHOLE}):
+    for wrong in ({"tag": "1"}, {"tag": "1", "wait_ms": 1, "after": "a"}, {"after": "/x", **WHOLE}):
         refused(api.get("children", path="/w", **wrong), 400, "BadArguments")
 
 
@@ -106,9 +106,11 @@ def waits_for_a_list(server, client):
                    **at)
     same([each["name"] for each in joined["children"]], ["a", "b", "z"], "the names")
     wakes(api, "children", lambda: multi(client, creating("/services/c"), deleting("/services/c")), **at)
+    closed = wakes(api, "children", lambda: set_acl(client, "/services/b", PRIVATE), **at)
+    same([each["readable"] for each in closed["children"]], [True, False, True], "what is readable")
     beyond = wakes(api, "children", lambda: client.set("/services/z", b"2"), lambda: create(client, "/services/a/deep"),
                    **at, data="true", limit=1)
-    same(values(pages([api], beyond, **at, data="true")), {"a": "2", "b": "", "z": "2"}, "the values")
+    same(values(pages([api], beyond, **at, data="true")), {"a": "2", "b": None, "z": "2"}, "the values")
     same(wakes(api, "children", lambda: client.set("/services", b"top"), **at, data="true")["parent"]["data"], "top",
          "the value of the parent")
     with contextlib.closing(protocol.opened(server.port, 40000)) as member:
@@ -248,7 +250,7 @@ def any_server_goes_on(options):
         refused(apis[1].get("children", **query, after=first["next"]), 409, "Conflict")
         same(values(pages(apis[:1], first, **query))["e"], "e", "the value at the first server")
         same(wakes(apis[2], "znode", lambda: client.set("/s/a", b"1"), path="/s/a")["data"], "1", "a change elsewhere")
-        guarded = wakes(apis[1], "children", lambda: up.run("access", "grant", "digest:ann", "write", "/s"), **query)
+        guarded = wakes(apis[1], "children", lambda: up.run("access", "grant", "sasl:ann", "write", "/s"), **query)
         refused(guarded, 403, "NoAuth")
 
 

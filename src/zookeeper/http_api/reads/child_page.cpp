@@ -58,22 +58,27 @@ bool ListScan::proceed(const tree::Tree& tree, SliceTimer& timer) {
     return true;
   }
   const std::optional<PinnedView::Znode> top = view_.find(tree, "");
-  tag_ = top && view_.state().is_present() && !view_.state().past->is_lost
-             ? tag_ + tag_of("/", {raw(top->stat.czxid), raw(top->stat.pzxid)}) + term_of("", *top)
-             : tag_of("/outdated", {raw(view_.state().zxid)});
+  is_outdated_ = !view_.state().is_present() || view_.state().past->is_lost;
+  tag_ = top && !is_outdated_ ? tag_ + tag_of("/", {raw(top->stat.czxid), raw(top->stat.pzxid)}) + term_of("", *top)
+                              : tag_of("/outdated", {raw(view_.state().zxid)});
   return false;
 }
 
 TreeWalk::Next ListScan::visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child,
                                SliceTimer& /*timer*/) {
   const ReadExtent& extent = view_.extent();
+  // A list of plain names needs no second lookup, and the parent's pzxid stands for its names in the tag.
+  if (!extent.has_data && extent.depth == ReadExtent::Depth::children && view_.state().is_present()) {
+    if ((child.acl != tree::open_acl || !tree.access().empty()) &&
+        !may_read_child(tree, view_.credentials(), parent, child.name, child.acl)) {
+      tag_ += tag_of(child.name, {});
+    }
+    offer(child.name);
+    return Next::sibling;
+  }
   const std::string path = parent.size() == root().size() ? "" : child_path(parent, child.name);
   const std::string_view name = path.empty() ? child.name : relative_name(root(), path);
-  // A list of plain names needs no second lookup.
-  const std::optional<PinnedView::Znode> znode =
-      extent.has_data || extent.depth == ReadExtent::Depth::subtree || !view_.state().is_present()
-          ? view_.find(tree, name)
-          : PinnedView::Znode{{}, {}, may_read_child(tree, view_.credentials(), parent, child.name, child.acl)};
+  const std::optional<PinnedView::Znode> znode = view_.find(tree, name);
   if (!znode) {
     return Next::sibling;
   }

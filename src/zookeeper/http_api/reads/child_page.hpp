@@ -46,6 +46,7 @@ class ListScan final : public TreeWalk {
   [[nodiscard]] const SortedNames& names() const { return names_; }
   [[nodiscard]] const std::optional<std::string>& first_left_out() const { return first_left_out_; }
   [[nodiscard]] std::uint64_t tag() const { return tag_; }
+  [[nodiscard]] bool is_outdated() const { return is_outdated_; }
 
  private:
   Next visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child, SliceTimer& timer) override;
@@ -60,6 +61,7 @@ class ListScan final : public TreeWalk {
   std::size_t bytes_ = 0;
   std::optional<std::string> first_left_out_;
   std::uint64_t tag_ = 0;
+  bool is_outdated_ = false;
 };
 
 // One page of a list, as it was at the pin.

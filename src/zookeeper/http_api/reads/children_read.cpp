@@ -106,6 +106,8 @@ class ChildrenRead final : public TaggedRead {
     return status_ == tree::Status::ok ? cursor_.tag : tag_of_refusal(status_);
   }
 
+  [[nodiscard]] bool is_outdated() const override { return scan_ && scan_->is_outdated(); }
+
   void answer() override {
     if (status_ != tree::Status::ok) {
       refuse_with_tag(call_, status_, point_);

@@ -37,7 +37,11 @@ class WaitingRead : public std::enable_shared_from_this<WaitingRead> {
       if (read->advance(loop, timer, known)) {
         return true;
       }
-      self->gate_.host().post([self, read, is_unchanged = known && read->tag() == known, is_stale = loop.is_stale()] {
+      // An outdated read may show just what the caller knows. It is repeated only once, so that writers cannot starve
+      // it.
+      const bool was_outdated = std::exchange(self->was_outdated_, read->is_outdated());
+      const bool is_unchanged = known && (read->tag() == known || (read->is_outdated() && !was_outdated));
+      self->gate_.host().post([self, read, is_unchanged, is_stale = loop.is_stale()] {
         self->waiters_.end_turn(std::move(self->turn_));
         if (is_unchanged) {
           self->sleep(is_stale);
@@ -106,6 +110,7 @@ class WaitingRead : public std::enable_shared_from_this<WaitingRead> {
   std::shared_ptr<std::atomic<bool>> has_rung_;
   bool must_poll_ = false;
   bool has_slept_ = false;
+  bool was_outdated_ = false;
 };
 
 }  // namespace

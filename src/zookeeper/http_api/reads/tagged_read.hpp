@@ -24,6 +24,8 @@ class TaggedRead {
   // without preparing an answer.
   virtual bool advance(MainLoop& loop, SliceTimer& timer, std::optional<std::uint64_t> known) = 0;
   [[nodiscard]] virtual std::optional<std::uint64_t> tag() const = 0;
+  // Whether the tree has changed under the read, so that its tag equals no other.
+  [[nodiscard]] virtual bool is_outdated() const { return false; }
   // Runs on the HTTP thread, because encoding large values would block the main loop for milliseconds.
   virtual void answer() = 0;
 };

@@ -79,7 +79,7 @@ SqueezedJson::SqueezedJson(std::string_view json, std::size_t bytes_max) {
 
 std::string json_fault(std::string_view body) {
   for (std::size_t at = 0; at < body.size();) {
-    const std::size_t bytes = character_bytes(body.substr(at));
+    const std::size_t bytes = static_cast<unsigned char>(body[at]) < 0x80 ? 1 : character_bytes(body.substr(at));
     if (bytes == 0 || body[at] == '\0') {
       return fmt::format("The body is not UTF-8: it has the byte 0x{:02X} at {}. Send it as uncompressed UTF-8.",
                          static_cast<unsigned char>(body[at]), place_after(body.substr(0, at)));

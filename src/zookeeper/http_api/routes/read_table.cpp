@@ -7,7 +7,8 @@ namespace quorate::http_api::tables {
 
 ApiRoutes znode_read_rows() {
   const Param tag = Param::text("tag", "Pass tag of the last answer, also of an error.").only_with("wait_ms");
-  const Param wait = Param::integer("wait_ms", 0, 30'000, "How long to wait for another tag.").only_with("tag");
+  const Param wait =
+      Param::integer("wait_ms", 0, 30'000, "How long to wait for another tag. Without one, it does not wait.");
   return {
       for_data(get_route("znode", "Read a znode, or wait for its change", "Znode", {path_parameter(), tag, wait},
                          "It needs the read or the admin permission.")),
