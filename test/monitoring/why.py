@@ -266,7 +266,7 @@ def a_silent_client_is_to_blame(scene):
 FAULTS = {
     a_lost_quorum: "ruin relapse",
     a_partition_without_a_majority: "ring star bridge split loss vanish garble",
-    all_servers_restart: "power_all restore scatter late_mount move_disks restart_all outage",
+    all_servers_restart: "power_all restore scatter late_mount move_disks restart_all outage rehearse",
     its_server_is_killed_and_wiped: "kill power storm upgrade wipe rot unreadable misplace stale unlink copy put_back "
                                     "edit_files roll_empty relocate zeros flip mistype revoke",
     its_servers_disk_fails: "bad_disk dead_disk read_only bad_call bad_reads",
@@ -275,7 +275,7 @@ FAULTS = {
     its_servers_link_is_slow: "delay tail lag thin narrow overtaken late_word late_mail long_road",
     its_server_is_paused: "pause starve uneven freeze",
     its_servers_disk_stalls: "slow_disk hung_disk",
-    its_servers_disk_is_full: "full_disk",
+    its_servers_disk_is_full: "full_disk run_low",
     its_server_is_crowded: "crowded",
     its_server_is_removed: "members rivals amid_change regroup insist resize rehost",
     wrong_clocks_change_no_answer: "wall_jump strobe drift",

@@ -7,7 +7,7 @@ quorate_component(sim_history FILES history)
 quorate_component(sim_search FILES search)  # Only the tests and the program `explore` need it.
 # A cluster of any application, with its disks, faults and checkers.
 quorate_component(sim_cluster PRELUDE member FILES kernel plan checkers damage cluster nemesis liveness world.cpp)
-quorate_component(sim_zookeeper PRELUDE member FILES zookeeper access recipes)
+quorate_component(sim_zookeeper PRELUDE member FILES models zookeeper access recipes)
 quorate_component(sim_http COLD PRELUDE member FILES http)
 quorate_component(sim_routine PRELUDE member FILES routine)
 quorate_component(sim_programs PRELUDE member)

@@ -177,6 +177,12 @@ void Server::heal() {
   clock_.set_drift(around_.scheduler.now(), 0);
 }
 
+void Server::leave_little_space() {
+  constexpr std::uint64_t free_bytes = 100U << 20;
+  tell("report", "its disk has little free space");
+  disk_.set_capacity(disk_.used_bytes() + free_bytes);
+}
+
 void Server::fail_stop(const Error& error) {
   if (has_met_fate()) {
     return;

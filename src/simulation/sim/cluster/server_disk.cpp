@@ -101,11 +101,6 @@ void Server::restore_backup() {
   }
 }
 
-void Server::leave_little_space() {
-  tell("report", "its disk has little free space");
-  disk_.set_capacity(disk_.used_bytes() + log_margin_bytes / 2);
-}
-
 void Server::start() {
   ensure(process_ == nullptr && !is_out_, "a server is started only if it is down and able to start");
   around_.network.set_power(id_, true);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
-#include "simulation/sim/zookeeper/transaction_model.hpp"
+#include "simulation/sim/models/transaction_model.hpp"
 #include "zookeeper/tree/common/path.hpp"
 #include "zookeeper/wire/zookeeper/client/lock_line.hpp"
 

@@ -273,27 +273,6 @@ void Disk::fail_at(std::uint64_t operation, ErrorCode code) {
   fail_with_ = code;
 }
 
-void Disk::copy_files() {
-  for (auto& [path, content] : names_) {
-    content = make(Bytes{at(content)});
-  }
-  durable_names_ = names_;
-  changes_.clear();
-  restart();
-}
-
-void Disk::copy_files_over(const Disk& old) {
-  copy_files();
-  for (auto& [path, content] : names_) {
-    const auto former = old.names_.find(path);
-    if (former != old.names_.end() && !contents_[std::to_underlying(former->second)]) {
-      std::swap(contents_[std::to_underlying(former->second)], contents_[std::to_underlying(content)]);
-      content = former->second;
-    }
-  }
-  durable_names_ = names_;
-}
-
 std::string_view name_of(Disk::Operation operation) {
   constexpr std::array<std::string_view, 8> names{"creation",    "new directory",    "write",  "truncation",
                                                   "file's sync", "directory's sync", "rename", "removal"};

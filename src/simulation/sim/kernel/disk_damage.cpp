@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
 #include "simulation/sim/kernel/disk.hpp"
 #include "support/base/ensure.hpp"
@@ -22,6 +23,27 @@ Disk Disk::durable_copy() const {
   copy.fail_no_more();
   copy.passing_.reset();
   return copy;
+}
+
+void Disk::copy_files() {
+  for (auto& [path, content] : names_) {
+    content = make(Bytes{at(content)});
+  }
+  durable_names_ = names_;
+  changes_.clear();
+  restart();
+}
+
+void Disk::copy_files_over(const Disk& old) {
+  copy_files();
+  for (auto& [path, content] : names_) {
+    const auto former = old.names_.find(path);
+    if (former != old.names_.end() && !contents_[std::to_underlying(former->second)]) {
+      std::swap(contents_[std::to_underlying(former->second)], contents_[std::to_underlying(content)]);
+      content = former->second;
+    }
+  }
+  durable_names_ = names_;
 }
 
 void Disk::cut_off(const std::string& path, std::uint64_t size) {

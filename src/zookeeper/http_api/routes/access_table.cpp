@@ -21,8 +21,7 @@ ApiRoutes access_rows() {
   };
 }
 
-std::string_view access_answers() {
-  return R"(
+constexpr std::string_view access_schemas = R"(
 AccessRule
   kind                revoked|operator|closed|read|write
   identity            string?        A digest identity is shown without its hash.
@@ -49,6 +48,9 @@ DigestId
 AclPreview
   granted             read|write|create|delete|admin[]
 )";
+
+std::string_view access_answers() {
+  return access_schemas;
 }
 
 }  // namespace quorate::http_api::tables

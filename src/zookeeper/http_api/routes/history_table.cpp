@@ -65,8 +65,7 @@ ApiRoutes history_rows() {
   };
 }
 
-std::string_view history_answers() {
-  return R"(
+constexpr std::string_view history_schemas = R"(
 Image +Value +Acl
   data_length         integer
   ephemeral_owner     hex?
@@ -187,6 +186,9 @@ UndoPlan +UndoCounts
   conflicts_total     integer
   notes               string[]       What to know before applying the plan.
 )";
+
+std::string_view history_answers() {
+  return history_schemas;
 }
 
 }  // namespace quorate::http_api::tables

@@ -18,8 +18,7 @@ ApiRoutes login_rows() {
   };
 }
 
-std::string_view login_answers() {
-  return R"(
+constexpr std::string_view login_schemas = R"(
 Description
   openapi             string
   info                object
@@ -36,6 +35,9 @@ Login
   cluster_name        string?
   cluster_color       string?
 )";
+
+std::string_view login_answers() {
+  return login_schemas;
 }
 
 }  // namespace quorate::http_api::tables

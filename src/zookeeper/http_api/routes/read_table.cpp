@@ -28,8 +28,7 @@ ApiRoutes znode_read_rows() {
   };
 }
 
-std::string_view read_answers() {
-  return R"(
+constexpr std::string_view read_schemas = R"(
 ReadPoint
   zxid                hex            The answer shows all changes up to this one, so GET changes can go on from here.
   stale               boolean        The server has no leader or is catching up.
@@ -97,6 +96,9 @@ Matches +ReadPoint
   visited             integer
   complete            boolean        False if a limit has cut the answer short.
 )";
+
+std::string_view read_answers() {
+  return read_schemas;
 }
 
 }  // namespace quorate::http_api::tables

@@ -54,8 +54,7 @@ ApiRoutes subtree_rows() {
   };
 }
 
-std::string_view subtree_answers() {
-  return R"(
+constexpr std::string_view subtree_schemas = R"(
 Written
   counters_restored   boolean        False if sequence counters could not be raised.
   warnings            string[]       Sentences, for example that a check was not atomic.
@@ -92,6 +91,9 @@ Imported +Copied
   acl_changes         integer        The existing znodes that get another ACL.
   locked_out          integer        The znodes whose new ACL denies the caller the admin permission.
 )";
+
+std::string_view subtree_answers() {
+  return subtree_schemas;
 }
 
 }  // namespace quorate::http_api::tables

@@ -105,8 +105,7 @@ ApiRoutes lock_rows() {
   };
 }
 
-std::string_view write_answers() {
-  return R"(
+constexpr std::string_view write_schemas = R"(
 FailedOperation
   op                  string
   path                string
@@ -160,6 +159,9 @@ Deleted +Applied
   deleted             integer
   done                boolean
 )";
+
+std::string_view write_answers() {
+  return write_schemas;
 }
 
 }  // namespace quorate::http_api::tables

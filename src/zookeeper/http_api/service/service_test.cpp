@@ -160,7 +160,8 @@ class EveryRoute : public ::testing::TestWithParam<std::size_t> {
       }
     }
     const std::map<std::string_view, Arguments> additions{
-        {"znode/set", {{"data", "x"}}}, {"changes", {{"data", "true"}, {"zxid", hex_id(raw(before_change_))}}}};
+        {"znode/set", {{"data", "x"}, {"version", "-1"}}},
+        {"changes", {{"data", "true"}, {"zxid", hex_id(raw(before_change_))}}}};
     if (const auto more = additions.find(route().name); more != additions.end()) {
       chosen.insert(more->second.begin(), more->second.end());
     }

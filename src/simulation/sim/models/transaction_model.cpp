@@ -1,4 +1,4 @@
-#include "simulation/sim/zookeeper/transaction_model.hpp"
+#include "simulation/sim/models/transaction_model.hpp"
 
 #include <cstddef>
 #include <optional>

@@ -1,6 +1,6 @@
 // That the model of the members says what protocol 12 says: what users are told is held against it (I-504).
 
-#include "simulation/sim/zookeeper/members_model.hpp"
+#include "simulation/sim/models/members_model.hpp"
 
 #include <array>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "simulation/sim/zookeeper/members_model.hpp"
+#include "simulation/sim/models/members_model.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
