@@ -37,7 +37,12 @@ async function inBothThemes(name) {
 }
 
 before(async () => {
-  const settings = ["forceSync=no", "admin.clusterName=production <eu>", "admin.clusterColor=Red"];
+  const settings = [
+    "forceSync=no",
+    "jute.maxbuffer=2000000",
+    "admin.clusterName=production <eu>",
+    "admin.clusterColor=Red",
+  ];
   [browser, cluster] = await Promise.all([launch(), startCluster({ servers: 1, settings })]);
   page = await open(browser, cluster.url(), { viewport: { width: 1280, height: 720 }, colorScheme: "light" });
 });
@@ -210,6 +215,19 @@ test("compressed values are shown unpacked, within a limit", async () => {
     await visit(`/${name}`);
     await value().getByText(shown).waitFor();
   }
+});
+
+test("a value above 1 MiB is shown in part, and cannot be edited", async () => {
+  await cluster.api("znode/create", { path: "/huge", data: `${"€€€€€€€€€€€€€€€€€€€\n".repeat(20_000)}the end` });
+  await visit("/huge");
+  await value().getByText("Only the first 1 MiB is shown").waitFor();
+  assert.equal(
+    await value()
+      .locator("pre")
+      .evaluate((shown) => shown.textContent.at(-1)),
+    "€",
+  );
+  assert.ok(await button("Edit").isDisabled());
 });
 
 test("the review of an import says that it replaces ACLs", async () => {

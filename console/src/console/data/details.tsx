@@ -7,7 +7,7 @@ import { link } from "../shell/route";
 import { Segments } from "../shell/widgets";
 import { unpack, type Unpacked } from "./compression";
 import { bytesOf, hexDump, indentJson, isJson, toText } from "./encoding";
-import type { AclEntry, Permission, Znode } from "./znode";
+import { type AclEntry, type Permission, VALUE_BYTES_MAX, type Znode } from "./znode";
 
 function useUnpacked(stored: Uint8Array): Unpacked | undefined {
   const [result, setResult] = useState<[Uint8Array, Unpacked | undefined]>();
@@ -19,6 +19,13 @@ function useUnpacked(stored: Uint8Array): Unpacked | undefined {
   return result?.[0] === stored ? result[1] : undefined;
 }
 
+/** The cut does not divide a character of UTF-8. */
+function beginningOf(value: Uint8Array): Uint8Array {
+  let end = VALUE_BYTES_MAX;
+  while (end > VALUE_BYTES_MAX - 3 && (value[end] ?? 0) >> 6 === 0b10) --end;
+  return value.subarray(0, end);
+}
+
 export function Value({ znode }: { znode: Znode }): JSX.Element {
   const [chosen, choose] = useState<string>();
   const [layer, setLayer] = useState("Unpacked");
@@ -26,11 +33,12 @@ export function Value({ znode }: { znode: Znode }): JSX.Element {
   const unpacked = useUnpacked(stored);
   const value = (layer === "Unpacked" && unpacked?.bytes) || stored;
   const views = useMemo(() => {
-    const text = toText(value);
+    const beginning = beginningOf(value);
+    const text = toText(beginning);
     const all = new Map<string, () => string>();
     if (text !== undefined) all.set("Text", () => text);
     if (text !== undefined && isJson(text)) all.set("JSON", () => indentJson(text));
-    return all.set("Hex", () => hexDump(value));
+    return all.set("Hex", () => hexDump(beginning));
   }, [value]);
   const view = [chosen, "JSON", "Text"].find((each) => each && views.has(each)) ?? "Hex";
   const shown = useMemo(() => views.get(view)?.(), [views, view]);
@@ -45,7 +53,7 @@ export function Value({ znode }: { znode: Znode }): JSX.Element {
         {unpacked?.bytes && (
           <span class="badge accent">{`${unpacked.format}, ${unpacked.isCut ? "more than " : ""}${bytes(unpacked.bytes.length)} unpacked`}</span>
         )}
-        {unpacked && !unpacked.bytes && !znode.data_truncated && <span class="badge bad">damaged gzip</span>}
+        {unpacked && !unpacked.bytes && <span class="badge bad">damaged gzip</span>}
         <span class="spacer" />
         {unpacked?.bytes && (
           <Segments label="Layer" options={["Unpacked", "Stored"]} value={layer} onChange={setLayer} />
@@ -60,7 +68,7 @@ export function Value({ znode }: { znode: Znode }): JSX.Element {
           />
         )}
       </div>
-      {znode.data_truncated && (
+      {value === stored && stored.length > VALUE_BYTES_MAX && (
         <p class="notice warn">Only the first 1 MiB is shown, and the value cannot be edited here.</p>
       )}
       {unpacked?.isCut && value !== stored && (

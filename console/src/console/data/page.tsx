@@ -16,7 +16,7 @@ import { History } from "./history";
 import { CopyDialog, ExportDialog, ImportDialog, MoveDialog } from "./subtree";
 import { Tree } from "./tree";
 import { UndoDialog, type UndoTarget } from "./undo";
-import { type Child, lineage, nameOf, type Znode } from "./znode";
+import { type Child, lineage, nameOf, VALUE_BYTES_MAX, type Znode } from "./znode";
 
 type ChangeDialog = (props: ChangeProps) => JSX.Element;
 
@@ -48,7 +48,7 @@ function Actions({ znode, onOpen }: { znode: Znode; onOpen: (dialog: ChangeDialo
     <div class="row">
       <button
         class="primary"
-        disabled={znode.data_truncated || !znode.granted.includes("read")}
+        disabled={znode.stat.data_length > VALUE_BYTES_MAX || !znode.granted.includes("read")}
         onClick={() => onOpen(EditDialog)}
       >
         Edit
@@ -111,11 +111,7 @@ export function DataPage(): JSX.Element {
   const tab = parameters.get("tab") === "history" ? "history" : undefined;
   const { withLogin } = useLogin();
   // A large value is read less often: 1 MiB every 12 s.
-  const {
-    data: znode,
-    error,
-    reload,
-  } = usePoll("znode", { path }, ({ stat }) => 2000 + Math.min(stat.data_length, 2 ** 20) / 100);
+  const { data: znode, error, reload } = usePoll("znode", { path }, ({ stat }) => 2000 + stat.data_length / 100);
   const [search, setSearch] = useState<Search>();
   const [revision, setRevision] = useState(0);
   const [change, setChange] = useState<{ Dialog: ChangeDialog; znode: Znode }>();

@@ -7,6 +7,9 @@ export type Child = Schema<"Child">;
 export type AclEntry = Schema<"AclEntry">;
 export type Permission = AclEntry["permissions"][number];
 
+/** The page shows no more of a value than this, and does not edit a larger one. */
+export const VALUE_BYTES_MAX = 2 ** 20;
+
 export const childPath = (parent: string, name: string): string => `${parent === "/" ? "" : parent}/${name}`;
 export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf("/")) || "/";
 export const nameOf = (path: string): string => path.slice(path.lastIndexOf("/") + 1);

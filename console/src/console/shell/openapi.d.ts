@@ -61,7 +61,7 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Read a znode
+         * Read a znode, or wait for its change
          * @description It needs the read or the admin permission.
          */
         get: operations["getZnode"];
@@ -81,8 +81,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List a page of children
-         * @description Each page reads all names, so use quorate ls to export a very long list.
+         * List a page of children, or wait for their change
+         * @description With data or recursive, all pages show the state of the first one, or fail with Conflict.
          */
         get: operations["getChildren"];
         put?: never;
@@ -140,8 +140,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Replace the value of a znode
-         * @description Give either data or data_hex.
+         * Replace the value of a znode, or create it
+         * @description Give either data or data_hex, and either version or create. A put that asks for another kind of znode than the present one deletes it, and creates it again with its ACL.
          */
         post: operations["postZnodeSet"];
         delete?: never;
@@ -181,7 +181,7 @@ export interface paths {
         put?: never;
         /**
          * Check and change several znodes atomically
-         * @description Each czxid is compared before the first operation runs.
+         * @description Each czxid is compared before the first operation of its list runs.
          */
         post: operations["postTxn"];
         delete?: never;
@@ -775,7 +775,7 @@ export interface components {
         Locks: {
             /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
             zxid: string;
-            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            /** @description The server has no leader or is catching up. */
             stale: boolean;
             locks: components["schemas"]["Lock"][];
             /**
@@ -1498,7 +1498,7 @@ export interface components {
                 data_hex: string | null;
                 /** @description The value is null, which ZooKeeper tells from empty. */
                 data_null: boolean;
-                /** @description Only its beginning is given: 1 MiB of a present znode. */
+                /** @description Only its beginning is given. That happens only in GET history and undo/plan. */
                 data_truncated: boolean;
                 /** @enum {string} */
                 kind: "persistent" | "ephemeral" | "container" | "ttl";
@@ -1537,7 +1537,7 @@ export interface components {
                 data_hex: string | null;
                 /** @description The value is null, which ZooKeeper tells from empty. */
                 data_null: boolean;
-                /** @description Only its beginning is given: 1 MiB of a present znode. */
+                /** @description Only its beginning is given. That happens only in GET history and undo/plan. */
                 data_truncated: boolean;
                 /** @enum {string} */
                 kind: "persistent" | "ephemeral" | "container" | "ttl";
@@ -1645,7 +1645,7 @@ export interface components {
                 data_hex: string | null;
                 /** @description The value is null, which ZooKeeper tells from empty. */
                 data_null: boolean;
-                /** @description Only its beginning is given: 1 MiB of a present znode. */
+                /** @description Only its beginning is given. That happens only in GET history and undo/plan. */
                 data_truncated: boolean;
                 /** @enum {string} */
                 kind: "persistent" | "ephemeral" | "container" | "ttl";
@@ -1684,7 +1684,7 @@ export interface components {
                 data_hex: string | null;
                 /** @description The value is null, which ZooKeeper tells from empty. */
                 data_null: boolean;
-                /** @description Only its beginning is given: 1 MiB of a present znode. */
+                /** @description Only its beginning is given. That happens only in GET history and undo/plan. */
                 data_truncated: boolean;
                 /** @enum {string} */
                 kind: "persistent" | "ephemeral" | "container" | "ttl";
@@ -1809,7 +1809,7 @@ export interface components {
                 data_hex: string | null;
                 /** @description The value is null, which ZooKeeper tells from empty. */
                 data_null: boolean;
-                /** @description Only its beginning is given: 1 MiB of a present znode. */
+                /** @description Only its beginning is given. That happens only in GET history and undo/plan. */
                 data_truncated: boolean;
                 /** @enum {string} */
                 kind: "persistent" | "ephemeral" | "container" | "ttl";
@@ -1848,7 +1848,7 @@ export interface components {
                 data_hex: string | null;
                 /** @description The value is null, which ZooKeeper tells from empty. */
                 data_null: boolean;
-                /** @description Only its beginning is given: 1 MiB of a present znode. */
+                /** @description Only its beginning is given. That happens only in GET history and undo/plan. */
                 data_truncated: boolean;
                 /** @enum {string} */
                 kind: "persistent" | "ephemeral" | "container" | "ttl";
@@ -1988,7 +1988,7 @@ export interface components {
                 data_hex: string | null;
                 /** @description The value is null, which ZooKeeper tells from empty. */
                 data_null: boolean;
-                /** @description Only its beginning is given: 1 MiB of a present znode. */
+                /** @description Only its beginning is given. That happens only in GET history and undo/plan. */
                 data_truncated: boolean;
                 /** @enum {string} */
                 kind: "persistent" | "ephemeral" | "container" | "ttl";
@@ -2027,7 +2027,7 @@ export interface components {
                 data_hex: string | null;
                 /** @description The value is null, which ZooKeeper tells from empty. */
                 data_null: boolean;
-                /** @description Only its beginning is given: 1 MiB of a present znode. */
+                /** @description Only its beginning is given. That happens only in GET history and undo/plan. */
                 data_truncated: boolean;
                 /** @enum {string} */
                 kind: "persistent" | "ephemeral" | "container" | "ttl";
@@ -2133,6 +2133,7 @@ export interface components {
              * @description The change is atomic if this is 1.
              */
             requests: number;
+            plan: string;
             /** Format: int64 */
             changes: number;
             /** Format: int64 */
@@ -2188,7 +2189,7 @@ export interface components {
         Dump: {
             /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
             zxid: string;
-            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            /** @description The server has no leader or is catching up. */
             stale: boolean;
             format: string;
             /** Format: int64 */
@@ -2221,6 +2222,7 @@ export interface components {
             zxid?: string;
             /** @description False if the czxid was compared before the write, and not as a part of it. */
             atomic: boolean;
+            plan: string;
             /** Format: int64 */
             changes: number;
             /**
@@ -2239,16 +2241,48 @@ export interface components {
         WholeAcl: {
             /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
             zxid: string;
-            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            /** @description The server has no leader or is catching up. */
             stale: boolean;
             stat: components["schemas"]["Stat"];
             acl: components["schemas"]["AclEntry"][];
+        };
+        AccessDecision: {
+            identity: string;
+            path: string;
+            /** @description Null if the grants hide that from the caller. */
+            exists: boolean | null;
+            /** @description Each of the five permissions is null if it depends. */
+            read: boolean | null;
+            /** @description For a missing znode, this and the next three say whether it may be created. */
+            write: boolean | null;
+            /** @description Create children. */
+            create: boolean | null;
+            /** @description Delete children. */
+            delete: boolean | null;
+            /** @description Change the ACL. */
+            admin: boolean | null;
+            depends_on: ("address" | "password")[];
+            reason: string;
+        };
+        AccessRules: {
+            rules: components["schemas"]["AccessRule"][];
+        };
+        AccessRule: {
+            /** @enum {string} */
+            kind: "revoked" | "operator" | "closed" | "read" | "write";
+            /** @description A digest identity is shown without its hash. */
+            identity: string | null;
+            path: string | null;
+            /** @description Set if only this certificate of the identity is revoked. */
+            certificate: string | null;
         };
         Deleted: {
             zxid: string;
             /** @description False if a czxid was compared before the write, and not as a part of it. */
             atomic: boolean;
             warnings: string[];
+            /** @description True if this is the answer of an earlier request with the same sequence. */
+            repeated?: boolean;
             /** Format: int64 */
             deleted: number;
             done: boolean;
@@ -2301,13 +2335,28 @@ export interface components {
             /** @description False if a czxid was compared before the write, and not as a part of it. */
             atomic: boolean;
             warnings: string[];
+            /** @description True if this is the answer of an earlier request with the same sequence. */
+            repeated?: boolean;
+            /** @description False if the list else has run in place of the operations. */
+            succeeded: boolean;
+            /**
+             * Format: int64
+             * @description If so, the index of the operation that has failed.
+             */
+            failed_operation?: number;
+            /** @description The error of that operation, such as BadVersion. */
+            failure?: string;
             results: components["schemas"]["OperationResult"][];
         };
         OperationResult: {
             op: string;
             /** @description With its sequence number, if it has one. */
             path: string;
-            /** @description The stat after a set. */
+            /** @description Whether a get or stat has found the znode. */
+            exists?: boolean;
+            /** @description Whether a put has created the znode. */
+            created?: boolean;
+            /** @description The stat after a set or put, or the one that was read. */
             stat?: {
                 czxid: string;
                 mzxid: string;
@@ -2328,26 +2377,66 @@ export interface components {
                 /** Format: int64 */
                 num_children: number;
             };
+            /** @description The value that a get has read, if it is UTF-8. */
+            data?: string | null;
+            /** @description Any other value. */
+            data_hex?: string | null;
         };
         Changed: {
             zxid: string;
             /** @description False if a czxid was compared before the write, and not as a part of it. */
             atomic: boolean;
             warnings: string[];
+            /** @description True if this is the answer of an earlier request with the same sequence. */
+            repeated?: boolean;
             stat: components["schemas"]["Stat"];
+            /** @description Whether a put has created the znode. */
+            created?: boolean;
         };
         Created: {
             zxid: string;
             /** @description False if a czxid was compared before the write, and not as a part of it. */
             atomic: boolean;
             warnings: string[];
+            /** @description True if this is the answer of an earlier request with the same sequence. */
+            repeated?: boolean;
             /** @description With its sequence number, if it has one. */
             path: string;
+        };
+        Error: {
+            /** @description For programs, such as NoNode. */
+            error: string;
+            /** @description For people. */
+            message: string;
+            /** @description With NoNode and NoAuth of GET znode and children, so that you can wait for a change. */
+            tag?: string;
+            /** @description It comes with tag. */
+            zxid?: string;
+            /** @description It comes with tag. */
+            stale?: boolean;
+            /**
+             * Format: int64
+             * @description The index of the operation that has made a transaction fail.
+             */
+            failed_operation?: number;
+            results?: components["schemas"]["FailedOperation"][];
+            /** @description True if failed_operation and results refer to the list else. */
+            in_else?: boolean;
+            /** @description True if this is the error of an earlier request with the same sequence. */
+            repeated?: boolean;
+            /** @description With Locked, the place that the session keeps in the queue. */
+            key?: string;
+        };
+        FailedOperation: {
+            op: string;
+            path: string;
+            /** @description RolledBack for all but the operation that has failed. */
+            error: string;
         };
         Matches: {
             /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
             zxid: string;
-            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            /** @description The server has no leader or is catching up. */
             stale: boolean;
             matches: components["schemas"]["Match"][];
             /** Format: int64 */
@@ -2363,24 +2452,69 @@ export interface components {
         Children: {
             /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
             zxid: string;
-            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            /** @description The server has no leader or is catching up. */
             stale: boolean;
             /** Format: int64 */
             total: number;
+            /** @description With data, in the first page: the znode itself. */
+            parent?: {
+                /** @description With recursive, the path below the parent. */
+                name: string;
+                /** @description The other keys are present only if it is true. */
+                readable: boolean;
+                /**
+                 * Format: int64
+                 * @description Only without data and recursive.
+                 */
+                num_children?: number;
+                ephemeral?: boolean;
+                /** @description This and the following keys need the parameter data. */
+                data?: string | null;
+                data_hex?: string | null;
+                data_null?: boolean;
+                czxid?: string;
+                mzxid?: string;
+                /** Format: int64 */
+                version?: number;
+                /** Format: int64 */
+                ctime_ms?: number;
+                /** Format: int64 */
+                mtime_ms?: number;
+                ephemeral_owner?: string | null;
+            };
             /** @description In byte order. */
             children: components["schemas"]["Child"][];
+            /** @description It changes with the whole list. Null in the later pages of plain names. */
+            tag: string | null;
             /** @description Null on the last page. */
             next: string | null;
             /** @description False if a limit has cut the answer short. */
             complete: boolean;
         };
         Child: {
+            /** @description With recursive, the path below the parent. */
             name: string;
             /** @description The other keys are present only if it is true. */
             readable: boolean;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description Only without data and recursive.
+             */
             num_children?: number;
             ephemeral?: boolean;
+            /** @description This and the following keys need the parameter data. */
+            data?: string | null;
+            data_hex?: string | null;
+            data_null?: boolean;
+            czxid?: string;
+            mzxid?: string;
+            /** Format: int64 */
+            version?: number;
+            /** Format: int64 */
+            ctime_ms?: number;
+            /** Format: int64 */
+            mtime_ms?: number;
+            ephemeral_owner?: string | null;
         };
         Znode: {
             /** @description The value, if it is UTF-8. */
@@ -2389,7 +2523,7 @@ export interface components {
             data_hex: string | null;
             /** @description The value is null, which ZooKeeper tells from empty. */
             data_null: boolean;
-            /** @description Only its beginning is given: 1 MiB of a present znode. */
+            /** @description Only its beginning is given. That happens only in GET history and undo/plan. */
             data_truncated: boolean;
             /** @enum {string} */
             kind: "persistent" | "ephemeral" | "container" | "ttl";
@@ -2404,7 +2538,7 @@ export interface components {
             acl_entries: number;
             /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
             zxid: string;
-            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            /** @description The server has no leader or is catching up. */
             stale: boolean;
             path: string;
             stat: components["schemas"]["Stat"];
@@ -2422,32 +2556,14 @@ export interface components {
              * @description The cluster's time, for comparison with the stat.
              */
             now_ms: number;
+            /** @description It changes with the znode's value or ACL. */
+            tag: string;
         };
         AclEntry: {
             scheme: string;
             /** @description A digest id has its hash only in the answer of GET acl. */
             id: string;
             permissions: ("read" | "write" | "create" | "delete" | "admin")[];
-        };
-        AccessDecision: {
-            identity: string;
-            path: string;
-            /** @description By the grants, and by the ACL if the znode exists. */
-            read: boolean;
-            write: boolean;
-            reason: string;
-        };
-        AccessRules: {
-            rules: components["schemas"]["AccessRule"][];
-        };
-        AccessRule: {
-            /** @enum {string} */
-            kind: "revoked" | "operator" | "closed" | "read" | "write";
-            /** @description A digest identity is shown without its hash. */
-            identity: string | null;
-            path: string | null;
-            /** @description Set if only this certificate of the identity is revoked. */
-            certificate: string | null;
         };
         Stat: {
             czxid: string;
@@ -2490,26 +2606,6 @@ export interface components {
             info: Record<string, never>;
             paths: Record<string, never>;
             components: Record<string, never>;
-        };
-        Error: {
-            /** @description For programs, such as NoNode. */
-            error: string;
-            /** @description For people. */
-            message: string;
-            /**
-             * Format: int64
-             * @description The index of the operation that has made a transaction fail.
-             */
-            failed_operation?: number;
-            results?: components["schemas"]["FailedOperation"][];
-            /** @description With Locked, the place that the session keeps in the queue. */
-            key?: string;
-        };
-        FailedOperation: {
-            op: string;
-            path: string;
-            /** @description RolledBack for all but the operation that has failed. */
-            error: string;
         };
     };
     responses: {
@@ -2638,8 +2734,12 @@ export interface operations {
             query: {
                 /** @description The path of the znode. */
                 path: string;
-                /** @description How recent the answer must be. At level session it is whatever this server has applied. */
-                read_level?: "session" | "linearizable" | "lease";
+                /** @description Pass tag of the last answer, also of an error. It needs wait_ms. */
+                tag?: string;
+                /** @description How long to wait for another tag. It needs tag. */
+                wait_ms?: number;
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -2664,12 +2764,20 @@ export interface operations {
             query: {
                 /** @description The path of the znode. */
                 path: string;
+                /** @description Include the values. */
+                data?: boolean;
+                /** @description List all descendants. */
+                recursive?: boolean;
                 /** @description List the names that follow this one in byte order. Pass next of the last page. */
                 after?: string;
-                /** @description The number of children. */
+                /** @description The number of children. A page also ends at 1 MiB. */
                 limit?: number;
-                /** @description How recent the answer must be. At level session it is whatever this server has applied. */
-                read_level?: "session" | "linearizable" | "lease";
+                /** @description Pass tag of the last answer, also of an error. It needs wait_ms. */
+                tag?: string;
+                /** @description How long to wait for another tag. It needs tag. It cannot be combined with after. */
+                wait_ms?: number;
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -2700,8 +2808,8 @@ export interface operations {
                 data?: boolean;
                 /** @description The number of matches. */
                 limit?: number;
-                /** @description How recent the answer must be. At level session it is whatever this server has applied. */
-                read_level?: "session" | "linearizable" | "lease";
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -2744,6 +2852,11 @@ export interface operations {
                      */
                     mode?: "persistent" | "sequential" | "container" | "ephemeral" | "ephemeral_sequential";
                     /**
+                     * Format: int64
+                     * @description Delete the znode once it is childless and unchanged for this long. The servers need extendedTypesEnabled=true.
+                     */
+                    ttl_ms?: number;
+                    /**
                      * @description The ACL of the parent, one that allows everything to anyone, or one for the caller alone.
                      * @default parent
                      * @enum {string}
@@ -2751,6 +2864,11 @@ export interface operations {
                     acl?: "parent" | "open" | "creator";
                     /** @description The secret token of POST session/open. */
                     session?: string;
+                    /**
+                     * Format: int64
+                     * @description A number that is higher for each write of the session. A repeat of the latest write gets its answer again and changes nothing, and an earlier write is refused with Superseded. It needs session.
+                     */
+                    sequence?: number;
                 };
             };
         };
@@ -2785,11 +2903,38 @@ export interface operations {
                     data_hex?: string;
                     /**
                      * Format: int64
-                     * @description The version that the znode must have; -1 matches any.
+                     * @description The version that the znode must have; -1 matches any. It cannot be combined with create.
                      */
-                    version: number;
-                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. */
+                    version?: number;
+                    /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. It cannot be combined with create. */
                     czxid?: string;
+                    /**
+                     * @description Make it a put, which creates the znode and its parents if they are missing.
+                     * @default false
+                     */
+                    create?: boolean;
+                    /**
+                     * @description The kind of znode. An ephemeral one needs a session. It needs create.
+                     * @enum {string}
+                     */
+                    mode?: "persistent" | "sequential" | "container" | "ephemeral" | "ephemeral_sequential";
+                    /**
+                     * Format: int64
+                     * @description Delete the znode once it is childless and unchanged for this long. The servers need extendedTypesEnabled=true. It needs create.
+                     */
+                    ttl_ms?: number;
+                    /**
+                     * @description The ACL of the parent, one that allows everything to anyone, or one for the caller alone. It needs create.
+                     * @enum {string}
+                     */
+                    acl?: "parent" | "open" | "creator";
+                    /** @description The secret token of POST session/open. */
+                    session?: string;
+                    /**
+                     * Format: int64
+                     * @description A number that is higher for each write of the session. A repeat of the latest write gets its answer again and changes nothing, and an earlier write is refused with Superseded. It needs session.
+                     */
+                    sequence?: number;
                 };
             };
         };
@@ -2825,12 +2970,21 @@ export interface operations {
                     version: number;
                     /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. */
                     czxid?: string;
+                    /** @description The zxid of the answer that you have reviewed. The change stops with PlanChanged at a znode of the subtree that was created or set later. */
+                    unchanged_since?: string;
                     /**
                      * Format: int64
                      * @description The most descendants that may be deleted with it.
                      * @default 0
                      */
                     descendants?: number;
+                    /** @description The secret token of POST session/open. */
+                    session?: string;
+                    /**
+                     * Format: int64
+                     * @description A number that is higher for each write of the session. A repeat of the latest write gets its answer again and changes nothing, and an earlier write is refused with Superseded. It needs session.
+                     */
+                    sequence?: number;
                 };
             };
         };
@@ -2860,10 +3014,10 @@ export interface operations {
                     /** @description They run in order. If one fails, none has any effect. */
                     operations: {
                         /**
-                         * @description A check fails unless the znode exists, and absent fails if it does.
+                         * @description A check fails unless the znode exists, and absent fails if it does. A put creates the znode with its missing parents, or replaces it. Get and stat read it if it exists. Holds fails unless the session holds the lock at that path.
                          * @enum {string}
                          */
-                        op: "check" | "create" | "set" | "delete" | "absent";
+                        op: "check" | "create" | "set" | "delete" | "absent" | "put" | "get" | "stat" | "holds";
                         /** @description The path of the znode. */
                         path: string;
                         /** @description The value as text. */
@@ -2878,20 +3032,64 @@ export interface operations {
                         /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. It cannot be combined with op=create. */
                         czxid?: string;
                         /**
-                         * @description The kind of znode. An ephemeral one needs a session. It needs op=create.
-                         * @default persistent
+                         * @description The kind of znode. An ephemeral one needs a session.
                          * @enum {string}
                          */
                         mode?: "persistent" | "sequential" | "container" | "ephemeral" | "ephemeral_sequential";
                         /**
-                         * @description The ACL of the parent, one that allows everything to anyone, or one for the caller alone. It needs op=create.
-                         * @default parent
+                         * @description The ACL of the parent, one that allows everything to anyone, or one for the caller alone.
                          * @enum {string}
                          */
                         acl?: "parent" | "open" | "creator";
+                        /**
+                         * Format: int64
+                         * @description Delete the znode once it is childless and unchanged for this long. The servers need extendedTypesEnabled=true.
+                         */
+                        ttl_ms?: number;
+                    }[];
+                    /** @description They run in place of the operations if one of those fails with NoNode, NodeExists, BadVersion, Recreated, NotEmpty or NotHolder. */
+                    else?: {
+                        /**
+                         * @description A check fails unless the znode exists, and absent fails if it does. A put creates the znode with its missing parents, or replaces it. Get and stat read it if it exists. Holds fails unless the session holds the lock at that path.
+                         * @enum {string}
+                         */
+                        op: "check" | "create" | "set" | "delete" | "absent" | "put" | "get" | "stat" | "holds";
+                        /** @description The path of the znode. */
+                        path: string;
+                        /** @description The value as text. */
+                        data?: string;
+                        /** @description The value in hexadecimal, in place of data. */
+                        data_hex?: string;
+                        /**
+                         * Format: int64
+                         * @description The version that the znode must have; -1 matches any. It cannot be combined with op=create.
+                         */
+                        version?: number;
+                        /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. It cannot be combined with op=create. */
+                        czxid?: string;
+                        /**
+                         * @description The kind of znode. An ephemeral one needs a session.
+                         * @enum {string}
+                         */
+                        mode?: "persistent" | "sequential" | "container" | "ephemeral" | "ephemeral_sequential";
+                        /**
+                         * @description The ACL of the parent, one that allows everything to anyone, or one for the caller alone.
+                         * @enum {string}
+                         */
+                        acl?: "parent" | "open" | "creator";
+                        /**
+                         * Format: int64
+                         * @description Delete the znode once it is childless and unchanged for this long. The servers need extendedTypesEnabled=true.
+                         */
+                        ttl_ms?: number;
                     }[];
                     /** @description The secret token of POST session/open. */
                     session?: string;
+                    /**
+                     * Format: int64
+                     * @description A number that is higher for each write of the session. A repeat of the latest write gets its answer again and changes nothing, and an earlier write is refused with Superseded. It needs session.
+                     */
+                    sequence?: number;
                 };
             };
         };
@@ -3024,6 +3222,11 @@ export interface operations {
                      * @enum {string}
                      */
                     acl?: "parent" | "open" | "creator";
+                    /**
+                     * Format: int64
+                     * @description A number that is higher for each write of the session. A repeat of the latest write gets its answer again and changes nothing, and an earlier write is refused with Superseded. It needs session.
+                     */
+                    sequence?: number;
                 };
             };
         };
@@ -3054,6 +3257,11 @@ export interface operations {
                     session: string;
                     /** @description The key in the answer of lock/acquire. */
                     key: string;
+                    /**
+                     * Format: int64
+                     * @description A number that is higher for each write of the session. A repeat of the latest write gets its answer again and changes nothing, and an earlier write is refused with Superseded. It needs session.
+                     */
+                    sequence?: number;
                 };
             };
         };
@@ -3075,8 +3283,8 @@ export interface operations {
             query: {
                 /** @description The path of the znode. */
                 path: string;
-                /** @description How recent the answer must be. At level session it is whatever this server has applied. */
-                read_level?: "session" | "linearizable" | "lease";
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -3098,7 +3306,10 @@ export interface operations {
     };
     getAccess: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
+            };
             header?: never;
             path?: never;
             cookie?: never;
@@ -3124,6 +3335,8 @@ export interface operations {
                 identity: string;
                 /** @description A path, which need not exist. */
                 path: string;
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -3232,6 +3445,8 @@ export interface operations {
                      * @default false
                      */
                     dry_run?: boolean;
+                    /** @description The plan of a dry run. If the znodes that it changes are no longer the same, the error is PlanChanged. The check is a part of the writes. */
+                    plan?: string;
                 };
             };
         };
@@ -3255,8 +3470,8 @@ export interface operations {
                 path: string;
                 /** @description Leave out the ACLs. */
                 no_acl?: boolean;
-                /** @description How recent the answer must be. At level session it is whatever this server has applied. */
-                read_level?: "session" | "linearizable" | "lease";
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -3305,6 +3520,8 @@ export interface operations {
                      * @default false
                      */
                     dry_run?: boolean;
+                    /** @description The plan of a dry run. If the znodes that it changes are no longer the same, the error is PlanChanged. The check is a part of the writes. */
+                    plan?: string;
                 };
             };
         };
@@ -3337,6 +3554,8 @@ export interface operations {
                     to: string;
                     /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. */
                     czxid?: string;
+                    /** @description The zxid of the answer that you have reviewed. The change stops with PlanChanged at a znode of the subtree that was created or set later. */
+                    unchanged_since?: string;
                     /**
                      * @description A new znode gets the ACL of its parent.
                      * @default false
@@ -3384,6 +3603,8 @@ export interface operations {
                     to: string;
                     /** @description The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and created again. The check is a part of the write. If it cannot be atomic, the answer has a warning. */
                     czxid?: string;
+                    /** @description The zxid of the answer that you have reviewed. The change stops with PlanChanged at a znode of the subtree that was created or set later. */
+                    unchanged_since?: string;
                     /**
                      * @description A new znode gets the ACL of its parent.
                      * @default false
@@ -3438,6 +3659,8 @@ export interface operations {
                 max_bytes?: number;
                 /** @description How long to wait for a change. It cannot be combined with backwards. */
                 wait_ms?: number;
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -3486,6 +3709,8 @@ export interface operations {
                 until_ms?: number;
                 /** @description The number of rows. */
                 limit?: number;
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -3526,6 +3751,8 @@ export interface operations {
                 skip_conflicts?: boolean;
                 /** @description Undo only this transaction, and the deletes or ACL changes that led up to it. */
                 action?: string;
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -3750,6 +3977,8 @@ export interface operations {
                 server?: string;
                 /** @description Pass next of the last page. */
                 after?: string;
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -3800,6 +4029,8 @@ export interface operations {
             query: {
                 /** @description The id of the session. */
                 id: string;
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
@@ -3884,8 +4115,8 @@ export interface operations {
                 exact?: boolean;
                 /** @description The number of contenders of each lock. */
                 limit?: number;
-                /** @description How recent the answer must be. At level session it is whatever this server has applied. */
-                read_level?: "session" | "linearizable" | "lease";
+                /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
+                read_level?: "linearizable" | "lease" | "session";
             };
             header?: never;
             path?: never;
