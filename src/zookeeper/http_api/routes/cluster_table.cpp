@@ -56,8 +56,7 @@ ApiRoutes client_rows() {
   };
 }
 
-std::string_view cluster_answers() {
-  return R"(
+constexpr std::string_view cluster_schemas = R"(
 Surveyed
   server              decimal?       The member that answered.
   time_ms             integer        Its clock. Other times are on the clock of the member that recorded them.
@@ -307,6 +306,9 @@ Locks +ReadPoint
   examined            integer        The number of sessions and znodes.
   complete            boolean        False if a limit has cut the answer short.
 )";
+
+std::string_view cluster_answers() {
+  return cluster_schemas;
 }
 
 }  // namespace quorate::http_api::tables
