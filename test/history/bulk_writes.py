@@ -59,14 +59,13 @@ def acls_and_their_undo(options):
 
 def every_way_in(options):
     """The journal syncs every 2 MiB, so the delay makes it a sound disk that is slower than the writers."""
-    server = web.with_admin(servers.tested(options, SETTINGS))
+    server = web.with_admin(servers.tested(options, {**SETTINGS, "preAllocSize": "65536"}))
     try:
         disk = machine.Machine(server)
         server.start()
-        disk.set_sync_delay(0.03)
 
-        def command(*words, **how):
-            return quorate(options, *words, "--server", f"127.0.0.1:{server.port}", **how).stdout
+        def command(name, *words):
+            quorate(options, name, "--server", f"127.0.0.1:{server.port}", *words)
 
         def raise_counters():
             raises = [(RAISE_COUNTER, protocol.path_and_number(f"/a/{number}", 5)) for number in range(ZNODES)]
@@ -76,6 +75,7 @@ def every_way_in(options):
 
         start = synced(server).create("/start").zxid
         fill(synced(server))
+        disk.set_sync_delay(0.03)
         command("cp", "-r", "/a", "/b")
         command("mv", "/b", "/c")
         command("rm", "-r", "/c")

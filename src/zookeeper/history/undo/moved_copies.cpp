@@ -73,19 +73,9 @@ class MoveFinder {
     if (!change.before || reader_.scope().selects(change) != Selected::no || is_made_by_scope(change)) {
       return;
     }
-    Original original{.signs = Signs::of(change.path, *change.before),
-                      .deleted = change.position,
-                      .time_ms = change.time_ms,
-                      .session = Session::of(change).key(),
-                      .czxid = change.before->czxid,
-                      .mzxid = change.before->mzxid,
-                      .is_short = change.before->data.size() <= short_value_bytes_max,
-                      .is_earlier = change.position.zxid <= reader_.scope().to};
-    if (const auto copy = copies_.find(change.path); copy != copies_.end()) {
-      std::optional<Original>& former = copy->second.former;
-      if (!former && original.is_earlier && original.signs.both == copy->second.last.both) {
-        former = original;
-      }
+    note_former(change);
+    Original original = original_of(change);
+    if (copies_.contains(change.path)) {
       original.signs.name = original.signs.place = 0;  // A znode is no copy of its predecessor at the same path.
     }
     if (resembles_copy(original)) {
@@ -150,6 +140,7 @@ class MoveFinder {
     };
     std::map<std::pair<std::uint64_t, std::uint64_t>, Write> written;  // By session and sign.
     const auto visit = [&](const zk::Change& change) {
+      note_former(change);
       // The newest change of a path comes first, and shows what the path has now.
       const bool is_write = change.type == zk::ChangeType::created || change.type == zk::ChangeType::data_changed;
       if ((is_write || !change.after) && seen_paths.insert(checksum(change.path, 0)).second && change.after &&
@@ -231,7 +222,7 @@ class MoveFinder {
   struct Copy {
     Signs last{};  // As the scope has left it.
     Signs first{};
-    std::optional<Original> former{};  // The last znode before the scope with the same path and value.
+    std::optional<Original> former{};  // The last state of its path before the scope that had the same value.
   };
   // The copies that have one sign.
   struct Sharers {
@@ -241,6 +232,32 @@ class MoveFinder {
 
   [[nodiscard]] const NetChange& net_of(std::string_view path) const {
     return reader_.changes().paths().find(path)->second;
+  }
+
+  [[nodiscard]] Original original_of(const zk::Change& change) const {
+    const zk::ZnodeImage& image = change.before.value();
+    return {.signs = Signs::of(change.path, image),
+            .deleted = change.position,
+            .time_ms = change.time_ms,
+            .session = Session::of(change).key(),
+            .czxid = image.czxid,
+            .mzxid = image.mzxid,
+            .is_short = image.data.size() <= short_value_bytes_max,
+            .is_earlier = change.position.zxid <= reader_.scope().to};
+  }
+
+  // Notes a delete or a set before the scope that has removed a copy's value from the copy's own path.
+  void note_former(const zk::Change& change) {
+    const auto copy = copies_.find(change.path);
+    if (copy == copies_.end() || !change.before || (change.after && change.type != zk::ChangeType::data_changed)) {
+      return;
+    }
+    std::optional<Original>& former = copy->second.former;
+    const Original removed = original_of(change);
+    if (removed.is_earlier && removed.signs.both == copy->second.last.both &&
+        (!former || former->deleted < removed.deleted)) {
+      former = removed;
+    }
   }
 
   // `restored` has the names and values that the undo brings back, and that therefore are not lost.

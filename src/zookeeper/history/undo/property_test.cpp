@@ -615,7 +615,7 @@ class ScriptStory {
     EXPECT_LE(deletes, deletes_max) << "it deletes more than its line has created";
     EXPECT_EQ(back.size(), undo.writes.empty() ? 0U : 1U);
     for (const Command& each : back) {
-      UndoRun inverse(server, {.scope = each});
+      UndoRun inverse(server, request_for(server, each));
       EXPECT_FALSE(inverse.is_refused);
       apply(server, inverse);
       ++goals_[server.is_excluded ? "taken back beside an exclusion"
@@ -643,23 +643,34 @@ class ScriptStory {
     }
   }
 
-  // An entry that overlaps `scope` may write a znode before it, which that entry or its undo deletes for good after it.
-  // If `scope` has written the same value at or below `path`, that is a move by two sessions, or looks like one
-  // (H-511).
-  [[nodiscard]] bool may_be_only_copy(const std::string& path, const Command& scope) const {
-    return std::ranges::any_of(server_.journal, [&](const zk::Change& gone) {
-      const auto is_copy = [&](const zk::Change& each) {
-        return each.after && each.position.zxid > scope.to && Model::below(each.path, path) &&
-               each.after->data == gone.before->data;
+  // Names and values repeat here, so a znode may look like the copy of a deleted one (H-516), or like one that an
+  // earlier undo has restored (H-512). This checks that the history has such a cause for the conflict.
+  [[nodiscard]] static bool is_look_alike(const Model& server, const Command& scope, const UndoNote& conflict) {
+    const auto name_of = [](std::string_view path) { return path.substr(path.rfind('/')); };
+    return std::ranges::any_of(server.journal, [&](const zk::Change& own) {
+      const auto is_original = [&](const zk::Change& each) {
+        return own.after && !each.after && each.before->czxid <= scope.through &&
+               ((each.path != own.path && name_of(each.path) == name_of(own.path)) ||
+                (!own.after->data.empty() && each.before->data == own.after->data));
       };
       const auto is_return = [&](const zk::Change& each) {
-        return each.after && each.position > gone.position && each.path == gone.path &&
-               each.after->data == gone.before->data;
+        return own.before && each.after && each.path == own.path && each.position > own.position &&
+               each.after->data == own.before->data;
       };
-      return gone.position.zxid > scope.to && !gone.after && gone.before->mzxid > start_ &&
-             gone.before->mzxid <= scope.to && std::ranges::any_of(server_.journal, is_copy) &&
-             std::ranges::none_of(server_.journal, is_return);
+      return own.path == conflict.path && own.position.zxid > scope.to && own.position.zxid <= scope.through &&
+             ((conflict.reason == only_copy_conflict && std::ranges::any_of(server.journal, is_original)) ||
+              (conflict.reason == repeated_conflict && std::ranges::any_of(server.journal, is_return)));
     });
+  }
+
+  // Returns the request for a command, which is forced if it has conflicts and all of them are look-alikes.
+  [[nodiscard]] static UndoRequest request_for(const Model& server, const Command& command) {
+    const UndoRun trial(server, {.scope = command});
+    const bool may_force =
+        trial.is_refused && std::ranges::all_of(trial.search().plan().conflicts, [&](const UndoNote& each) {
+          return is_look_alike(server, command, each);
+        });
+    return {.scope = command, .on_conflict = may_force ? OnConflict::force : OnConflict::stop};
   }
 
   // Deletes that the listing does not show may rightly make an undo keep a copy, or lack an ancestor.
@@ -670,12 +681,7 @@ class ScriptStory {
     });
     for (const Line& line : lines) {
       if (is_all_listed && line.offers.undo) {
-        const std::vector<std::string> kept = UndoRun(server_, {.scope = *line.offers.undo}).reported;
-        const bool may_force = !kept.empty() && std::ranges::all_of(kept, [&](const std::string& each) {
-          return may_be_only_copy(each, *line.offers.undo);
-        });
-        UndoRun undo(server_, may_force ? UndoRequest{.scope = *line.offers.undo, .on_conflict = OnConflict::force}
-                                        : UndoRequest{.scope = *line.offers.undo});
+        UndoRun undo(server_, request_for(server_, *line.offers.undo));
         ASSERT_TRUE(undo.reported.empty())
             << line.offers.undo->text() << " leaves " << undo.reported.front() << server_.text();
         apply(server_, undo);

@@ -68,36 +68,43 @@ zk::Result<void> UndoSearch::make_plan() {
   if (request_.on_conflict == OnConflict::force) {
     return {};
   }
-  zk::Result<OnlyCopies> copies = find_only_copies(*reader_, sessions_, plan_);
-  if (!copies) {
-    return std::unexpected(copies.error());
-  }
-  const auto keep = [&](const OnlyCopies& found) {
-    if (found.paths.empty()) {
+  const auto keep = [&](const OnlyCopies& copies) {
+    if (copies.paths.empty()) {
       return;
     }
-    for (const std::string_view path : found.paths) {
-      options.kept[path] = found.original.empty() ? "it may be the only copy of a znode that the session has deleted"
-                                                  : only_copy_conflict;
+    const bool is_unseen = copies.original.empty();
+    for (const std::string_view path : copies.paths) {
+      options.kept[path] =
+          is_unseen ? "it may be the only copy of a znode that the session has deleted" : only_copy_conflict;
     }
     plan_ = plan_undo(reader_->changes(), options);
-    if (found.original.empty()) {
-      copy_of_unseen_ = found.paths.back();
+    if (is_unseen) {
+      copy_of_unseen_ = copies.paths.back();
       notes_.insert(check_complete().error().message);
     } else {
-      notes_.insert(std::string(found.paths.back()) +
-                    " stays, because it may be the only copy of what was deleted, such as " + found.original +
+      notes_.insert(std::string(copies.paths.back()) +
+                    " stays, because it may be the only copy of what was deleted, such as " + copies.original +
                     "; undo that delete first, or use --force if you need neither");
     }
   };
-  keep(*copies);
-  const zk::Result<MovedCopies> moved = find_moved_copies(*reader_, sessions_, plan_);
-  if (!moved) {
-    return std::unexpected(moved.error());
-  }
-  keep(moved->copies);
-  if (moved->is_cut && moved->copies.paths.empty()) {
-    notes_.insert("the history has too many deletes to compare them all with the znodes of this plan");
+  // A znode that is kept may have been due to get a value back, and the copies of that value must then stay too.
+  for (std::size_t kept = SIZE_MAX; std::exchange(kept, options.kept.size()) != options.kept.size();) {
+    const zk::Result<OnlyCopies> copies = find_only_copies(*reader_, sessions_, plan_);
+    if (!copies) {
+      return std::unexpected(copies.error());
+    }
+    keep(*copies);
+    const zk::Result<MovedCopies> moved = find_moved_copies(*reader_, sessions_, plan_);
+    if (!moved) {
+      return std::unexpected(moved.error());
+    }
+    keep(moved->copies);
+    if (moved->is_cut && moved->copies.paths.empty()) {
+      notes_.insert("the history has too many deletes to compare them all with the znodes of this plan");
+    }
+    if (!plan_.obstacle.path.empty()) {
+      break;
+    }
   }
   return {};
 }
