@@ -24,6 +24,11 @@ constexpr std::size_t common_surplus = 8;
 // A value of up to this length, such as "true", is also common if a znode that stays has it.
 constexpr std::size_t short_value_bytes_max = 8;
 
+// Whether a znode has only served as a parent.
+bool is_folder(const zk::ZnodeImage& image) {
+  return image.data_length == 0 && image.wide_counter() != 0;
+}
+
 // Hashes of what a copy may share with its original. 0 stands for a sign that says nothing.
 struct Signs {
   std::uint64_t name = 0;
@@ -174,16 +179,12 @@ class MoveFinder {
 
   // If the search was cut within a large move, the other znodes of the plan are probably copies too.
   [[nodiscard]] OnlyCopies finish(bool is_cut) const {
-    std::unordered_map<std::uint64_t, const Originals::value_type*> newest;
-    for (const auto& each : originals_) {
-      for (const std::uint64_t sign : shared_signs(each.second).all()) {
-        const Originals::value_type*& known = newest[sign];
-        known = known == nullptr || known->second.deleted < each.second.deleted ? &each : known;
-      }
-    }
-    newest.erase(0);
+    // The name of a folder holds no data, and one that was moved stays for the sake of its children.
+    const NewestBySign of_all = newest_by_sign(/*with_folders=*/true);
+    const NewestBySign of_others = newest_by_sign(/*with_folders=*/false);
     OnlyCopies found;
     for (const auto& [path, copy] : copies_) {
+      const NewestBySign& newest = is_folder(*net_of(path).left()) ? of_others : of_all;
       const auto matches = [&](std::uint64_t sign) {
         const auto original = newest.find(sign);
         if (original == newest.end() || !may_stem_from(copy, original->second->second, sign)) {
@@ -212,6 +213,7 @@ class MoveFinder {
     std::int64_t czxid = 0;
     std::int64_t mzxid = 0;
     bool is_short = false;
+    bool is_folder = false;
     bool is_earlier = false;  // It was deleted before the scope.
     bool has_common_name = false;
     bool has_common_value = false;
@@ -219,6 +221,7 @@ class MoveFinder {
     bool has_returned = false;   // That znode has had its value.
   };
   using Originals = std::map<std::string, Original, PathOrder>;
+  using NewestBySign = std::unordered_map<std::uint64_t, const Originals::value_type*>;
   struct Copy {
     Signs last{};  // As the scope has left it.
     Signs first{};
@@ -243,6 +246,7 @@ class MoveFinder {
             .czxid = image.czxid,
             .mzxid = image.mzxid,
             .is_short = image.data.size() <= short_value_bytes_max,
+            .is_folder = is_folder(image),
             .is_earlier = change.position.zxid <= reader_.scope().to};
   }
 
@@ -315,6 +319,18 @@ class MoveFinder {
   }
   [[nodiscard]] bool resembles_copy(const Original& original) const {
     return shared_signs(original).all() != Signs().all();
+  }
+  [[nodiscard]] NewestBySign newest_by_sign(bool with_folders) const {
+    NewestBySign newest;
+    for (const auto& each : originals_) {
+      const Signs signs = with_folders || !each.second.is_folder ? shared_signs(each.second) : Signs();
+      for (const std::uint64_t sign : signs.all()) {
+        const Originals::value_type*& known = newest[sign];
+        known = known == nullptr || known->second.deleted < each.second.deleted ? &each : known;
+      }
+    }
+    newest.erase(0);
+    return newest;
   }
   void drop_unlike() {
     std::erase_if(originals_, [this](const auto& each) { return !resembles_copy(each.second); });
