@@ -39,12 +39,14 @@ using ApiRoutes = std::vector<ApiRoute>;
 [[nodiscard]] std::string_view cluster_answers();
 
 inline ApiRoute get_route(std::string_view name, std::string_view summary, std::string_view answer,
-                   ApiParameters parameters = {}, std::string_view details = {}, Access access = Access::znodes) {
+                          ApiParameters parameters = {}, std::string_view details = {},
+                          Access access = Access::znodes) {
   return {name, false, summary, answer, std::move(parameters), details, access};
 }
 
 inline ApiRoute post_route(std::string_view name, std::string_view summary, std::string_view answer,
-                    ApiParameters parameters = {}, std::string_view details = {}, Access access = Access::znodes) {
+                           ApiParameters parameters = {}, std::string_view details = {},
+                           Access access = Access::znodes) {
   return {name, true, summary, answer, std::move(parameters), details, access};
 }
 
