@@ -119,7 +119,10 @@ def common_and_empty_values(at):
     jobs = {f"/jobs/job-{number}": b"waiting for a worker" for number in range(20)}
     fill(at, {"/jobs": b"", **jobs, "/enabled": b"true", "/retired": b"true", "/blank": b""})
     at("rm", "/blank")
-    fill(at, {"/mistake": b"", "/mistake/flag": b"true", "/mistake/jobs": b"",
+    fill(at, {"/other": b"", "/other/job-0000000000": b"resize an image"})
+    at("rm", "/other/job-0000000000")
+    fill(at, {"/mistake": b"", "/mistake/job-0000000000": b"send a mail", "/mistake/flag": b"true",
+              "/mistake/jobs": b"",
               "/mistake/jobs/task": b"waiting for a worker"})
     at("rm", "/retired")
     at("rm", "-r", "/jobs")

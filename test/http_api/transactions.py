@@ -72,6 +72,49 @@ def a_put_takes_over_an_ephemeral(options):
         same(up.client().exists("/services/a").error, NO_NODE, "the entry")
 
 
+def a_put_gives_what_it_asks_for(options):
+    """W-114. The value must neither end with somebody's session, nor be open if its caller has asked for an ACL."""
+    with Fixture(options, count=1) as up:
+        other = up.session()
+        up.post("znode/create", session=other, path="/a", mode="ephemeral")
+        up.post("znode/set", path="/a", data="lasting", create=True)
+        up.post("session/close", session=other)
+        same(read(up, "znode?path=/a")["data"], "lasting", "the value")
+        secret = {"data": "secret", "create": True, "acl": "creator"}
+        check("another ACL" in up.post("znode/set", path="/a", error="NodeExists", **secret)["message"], "the cause")
+        same([up.post("znode/set", path="/b", **secret)["created"] for _ in range(2)], [True, False], "created")
+        same(read(up, "znode?path=/a")["data"], "lasting", "the open value")
+
+
+def a_get_needs_a_grant_to_read(options):
+    """W-115. A grant lets its holder see the stats of the ancestors, but not their values."""
+    with Fixture(options, count=1) as up:
+        up.post("znode/set", path="/g", data="secret", create=True)
+        bob = user(up, "bob", "/g/bob")
+        up.run("access", "grant", "digest:" + read(up, "acl?path=/g/bob")["acl"][0]["id"], "write", "/g/bob")
+        up.run("access", "close", "/g")
+        txn(up, op("get", "/g"), auth=bob, error="NoAuth")
+        same([each["exists"] for each in txn(up, op("stat", "/g"), op("get", "/g/bob"), auth=bob)["results"]],
+             [True, True], "what the grant allows")
+
+
+def a_small_request_takes_little_memory(options):
+    """W-111, W-115"""
+    with Fixture(options, "treeMemoryLimitInMb=16", count=1) as up:
+        client, own = up.client(), up.session()
+        acl = [(31, "world", "anyone"), *[(1, "digest", f"user{number}:{'x' * 200}") for number in range(500)]]
+        same(client.create("/wide", acl=acl).error, 0, "a parent with a large ACL")
+        txn(up, *[op("put", f"/wide/{number}", data="") for number in range(100)], error="TooLarge")
+        txn(up, op("put", "/wide" + "/x" * 100, data=""), error="TooLarge")
+        txn(up, *[op("put", f"/wide/{number}", data="") for number in range(5)])
+        for size in (500_000, 20_000):
+            refused = next(number for number in range(100) if client.create(f"/{size}-{number}", b"x" * size).error)
+        check(refused < 99, "the tree is full")
+        same(up.send("txn", {"session": own, "sequence": 1, "operations": [op("stat", "/")] * 5000}, 1)["error"],
+             "SystemError", "a large receipt in a full tree")
+        txn(up, op("check", "/500000-0"), op("delete", "/500000-0"), session=own, sequence=2)
+
+
 def reads_see_the_earlier_operations(options):
     """W-115"""
     with Fixture(options, count=1) as up:
@@ -139,7 +182,7 @@ def ttl_znodes(options):
     with Fixture(options, "extendedTypesEnabled=true", "znode.container.checkIntervalMs=100", count=1) as up:
         lasting = {"path": "/kept/d", "data": "", "create": True}
         same([up.post("znode/set", **lasting, **more)["created"] for more in ({}, *[{"ttl_ms": 10**9}] * 2, {})],
-             [True, True, False, False], "created")
+             [True, True, False, True], "created")
         for route, body in writes:
             up.post(route, **body)
         client = up.client()
@@ -168,7 +211,8 @@ def the_manual(options):
 if __name__ == "__main__":
     given = servers.arguments(__doc__).parse_args()
     report = cases.Report(given.only)
-    for case in (a_put_creates_or_replaces, a_put_takes_over_an_ephemeral, reads_see_the_earlier_operations,
+    for case in (a_put_creates_or_replaces, a_put_takes_over_an_ephemeral, a_put_gives_what_it_asks_for,
+                 a_get_needs_a_grant_to_read, a_small_request_takes_little_memory, reads_see_the_earlier_operations,
                  else_runs_in_place_of_a_failure, a_counter_loses_no_increment, ttl_znodes, the_manual):
         report.run(case.__name__.replace("_", " "), case, given)
     report.finish()

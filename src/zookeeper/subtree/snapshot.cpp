@@ -13,7 +13,7 @@
 namespace quorate::subtree {
 namespace {
 
-// A subtree gets all attempts if they are quick. A large one gets the minimum, so that its refusal takes no ages.
+// A small subtree gets all attempts. A large one gets only the minimum, so that its refusal comes soon.
 constexpr std::uint32_t attempts_min = 3;
 constexpr std::uint32_t attempts_max = 8;
 constexpr std::int64_t patience_us = 10'000'000;

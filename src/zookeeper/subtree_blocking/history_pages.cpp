@@ -42,7 +42,7 @@ zk::Result<zk::ChangePage> HistoryPages::ask(zk::Client& client, const std::stri
   return page;
 }
 
-// The client's own server gets a session too, because the client may move, and a name may stand for any server.
+// The client's present server is included, because the client may move, and a name may resolve to any server.
 void HistoryPages::connect_to_others() {
   constexpr zk::Duration patience{2000};  // A short connect timeout, because a server may be down.
   others_.emplace();

@@ -61,7 +61,7 @@ std::uint64_t session_term(const Session& session) {
   const std::uint64_t id = word(raw(session.id));
   const std::uint64_t password = checksum(ByteView(session.password.data(), session.password.size()), id);
   const std::uint64_t terms = join(session.timeout_ms, static_cast<std::int32_t>(raw(session.owner)));
-  // A session without a numbered write has the term that all releases compute.
+  // A session without a numbered write adds the same to the digest as in 0.7.0, so mixed clusters agree.
   const std::uint64_t receipt = session.sequence == 0 ? 0 : checksum(session.receipt, id ^ word(session.sequence));
   return fold(password ^ salt[3], (id ^ salt[4]) + terms * salt[0] + session.generation * salt[1]) + receipt;
 }

@@ -23,7 +23,7 @@ const ACTIONS = {
 function Decision({ identity, path }: { identity: string; path: string }): JSX.Element {
   const { data, error } = usePoll("access/check", { identity, path }, 5000);
   if (!data) return <ErrorNotice error={error} />;
-  // Whoever creates a znode chooses its value and its ACL, so for a missing one that is the only write.
+  // For a missing znode, only the permission to create it matters, because its creator chooses value and ACL.
   const actions = data.exists === false ? { read: "read", create: "create it" } : ACTIONS;
   return (
     <div role="status" class="stack">

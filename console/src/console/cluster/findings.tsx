@@ -9,7 +9,7 @@ import { Time } from "./survey";
 
 /** The server looks at every znode for them. */
 const POLL_MS = 60_000;
-/** A next step changes as the operator follows it, which the members' states do not always show. */
+/** The doctor is asked again at this interval, because its next step can change while the members do not. */
 const STEP_POLL_MS = 10_000;
 
 export const useDoctor = (): Polled<Examination> =>

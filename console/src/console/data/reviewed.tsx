@@ -36,7 +36,7 @@ export function useReviewedSubtree(znode: Znode): ReviewedSubtree {
   const [counted, setCounted] = useState<Znode>();
   const [afterRefusal, setAfterRefusal] = useState<Znode>();
   useEffect(() => {
-    // The root's own stat stays that of the value which the page has shown.
+    // The root keeps the stat that belongs to the value on the page, so that an unseen edit is still noticed.
     get("znode", { path: znode.path }).then(
       ({ zxid, descendants }) => setCounted({ ...znode, zxid, descendants }),
       () => setCounted(znode),

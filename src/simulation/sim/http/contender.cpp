@@ -252,7 +252,7 @@ void Contender::write() {
   const bool is_guarded = prng_.chance(3, 4);
   const bool names_session = !stage_.borrows_sessions || stage_.is_over || prng_.chance(1, 2);
   const bool asks_for_holder = is_guarded && names_session && prng_.chance(1, 2);
-  // A late request that asks for the holder may find a later hold of its session, so it has no fence.
+  // A delayed `holds` may pass after its session has taken the lock again, so its fence is not compared.
   const std::string path = stage_.checker.begin_write(lock_, is_guarded ? life_.session : 0,
                                                       is_guarded && !asks_for_holder ? life_.fence : 0);
   JsonWriter body;

@@ -259,7 +259,7 @@ std::string RegisterClient::beat_path() const {
   return fmt::format("{}/beats/{}", registers_root, number_);
 }
 
-// The znode is no register. It expires between some of the puts, and a put with the other TTL replaces it.
+// This TTL znode is not a register. It expires between some of the puts, and a put with the other TTL replaces it.
 void RegisterClient::beat() {
   value_ = checker_.next_value();
   JsonWriter body;

@@ -70,9 +70,11 @@ class ModelSteps {
       }
       return succeeds(wanted);
     }
-    const bool has_its_ttl =
-        present->second.kind == ModelZnode::Kind::ttl && present->second.owner_or_ttl == wanted.ttl;
-    if (tree::has_ttl(wanted.mode) && !has_its_ttl) {
+    const ModelZnode& znode = present->second;
+    const bool is_same_kind = tree::has_ttl(wanted.mode)
+                                  ? znode.kind == ModelZnode::Kind::ttl && znode.owner_or_ttl == wanted.ttl
+                                  : znode.kind == ModelZnode::Kind::persistent;
+    if (!is_same_kind) {
       return succeeds(tree::Delete{.path = wanted.path}) && succeeds(wanted);
     }
     return succeeds(tree::SetData{.path = wanted.path, .data = wanted.data});

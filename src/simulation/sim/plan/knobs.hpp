@@ -117,7 +117,7 @@ struct Knobs {
   [[nodiscard]] bool is_behind_nat(NodeId id) const {
     return spares == 0 && !is_routine && (nat_machines >> raw(id) & 1U) != 0;
   }
-  // The runs that demand progress have the guards that could stop it.
+  // These guards can stop a server, so they are on in the runs that check for progress.
   [[nodiscard]] bool watches_space() const { return is_routine || heals_quorum_first; }
   [[nodiscard]] bool exchanges_reports() const { return is_routine || scenario == Scenario::restored; }
   [[nodiscard]] bool runs_bootstrap() const { return scenario >= Scenario::bootstrap; }

@@ -11,7 +11,7 @@ namespace quorate::sim {
 // half also restore backups later in the run.
 void draw_restores(Plan& plan);
 
-// Gives the restored clusters of `replica` a hold on locks, and so some of its clusters in routine work.
+// In `replica`, adds a hold on locks to every restored cluster, and to some clusters in routine work.
 void draw_lock_hold(Plan& plan);
 
 }  // namespace quorate::sim

@@ -349,7 +349,7 @@ void Chronicle::expire(const wire::Command& command, const raft::Entry& entry, W
     return;
   }
   written.is_void = false;
-  // A revoked session has a negative timeout. The hold on locks is one, and must last as long as a live session.
+  // The hold on locks is stored with a negated timeout, and must not end before that timeout has passed.
   written.timeout_ms = command.session == replica::lock_hold_session ? -session->timeout_ms : session->timeout_ms;
   tree_.close_session(context_, command.session);
 }

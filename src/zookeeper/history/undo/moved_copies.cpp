@@ -15,6 +15,7 @@
 #include "support/base/checksum.hpp"
 #include "zookeeper/history/entries.hpp"
 #include "zookeeper/tree/common/path.hpp"
+#include "zookeeper/wire/zookeeper/client/lock_line.hpp"
 
 namespace quorate::history {
 namespace {
@@ -29,7 +30,7 @@ bool is_folder(const zk::ZnodeImage& image) {
   return image.data_length == 0 && image.wide_counter() != 0;
 }
 
-// Hashes of what a copy may share with its original. 0 stands for a sign that says nothing.
+// The hashes of what a copy may have in common with its original. A hash of 0 is never compared.
 struct Signs {
   std::uint64_t name = 0;
   std::uint64_t value = 0;
@@ -90,7 +91,7 @@ class MoveFinder {
     }
   }
 
-  // Call it after the last delete. It saves following the thousands of finished jobs that have one value.
+  // Call it after the last delete. Afterwards, thousands of finished jobs with one value need not be traced.
   void drop_common() {
     std::unordered_map<std::uint64_t, std::size_t> counts;
     for (const Original& original : std::views::values(originals_)) {
@@ -103,7 +104,7 @@ class MoveFinder {
       return copies != shared_.end() && counts[sign] >= copies->second.count + common_surplus;
     };
     for (Original& original : std::views::values(originals_)) {
-      original.has_common_name = is_common(original.signs.name);
+      original.has_common_name = original.has_common_name || is_common(original.signs.name);
       original.has_common_value = is_common(original.signs.value);
     }
     drop_unlike();
@@ -179,7 +180,7 @@ class MoveFinder {
 
   // If the search was cut within a large move, the other znodes of the plan are probably copies too.
   [[nodiscard]] OnlyCopies finish(bool is_cut) const {
-    // The name of a folder holds no data, and one that was moved stays for the sake of its children.
+    // An empty parent is never the copy of another one. If it was moved, its children keep it from being deleted.
     const NewestBySign of_all = newest_by_sign(/*with_folders=*/true);
     const NewestBySign of_others = newest_by_sign(/*with_folders=*/false);
     OnlyCopies found;
@@ -247,7 +248,9 @@ class MoveFinder {
             .mzxid = image.mzxid,
             .is_short = image.data.size() <= short_value_bytes_max,
             .is_folder = is_folder(image),
-            .is_earlier = change.position.zxid <= reader_.scope().to};
+            .is_earlier = change.position.zxid <= reader_.scope().to,
+            // Every queue has the same numbers.
+            .has_common_name = wire::sequence_number(tree::name_of(change.path)).has_value()};
   }
 
   // Notes a delete or a set before the scope that has removed a copy's value from the copy's own path.

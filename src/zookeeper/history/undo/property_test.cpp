@@ -681,9 +681,12 @@ class ScriptStory {
     });
     for (const Line& line : lines) {
       if (is_all_listed && line.offers.undo) {
-        UndoRun undo(server_, request_for(server_, *line.offers.undo));
-        ASSERT_TRUE(undo.reported.empty())
-            << line.offers.undo->text() << " leaves " << undo.reported.front() << server_.text();
+        const UndoRequest request = request_for(server_, *line.offers.undo);
+        UndoRun undo(server_, request);
+        // A plan lists the conflicts that it overrides too.
+        const std::size_t forced = request.on_conflict == OnConflict::force ? undo.search().plan().conflicts.size() : 0;
+        ASSERT_EQ(undo.reported.size(), forced)
+            << line.offers.undo->text() << " leaves " << undo.reported.back() << server_.text();
         apply(server_, undo);
       }
     }

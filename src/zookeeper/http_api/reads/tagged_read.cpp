@@ -37,8 +37,8 @@ class WaitingRead : public std::enable_shared_from_this<WaitingRead> {
       if (read->advance(loop, timer, known)) {
         return true;
       }
-      // An outdated read may show just what the caller knows. It is repeated only once, so that writers cannot starve
-      // it.
+      // A read that a write has overtaken gets a new tag, although it may show nothing new. So it is repeated, but only
+      // once, so that writers cannot starve it.
       const bool was_outdated = std::exchange(self->was_outdated_, read->is_outdated());
       const bool is_unchanged = known && (read->tag() == known || (read->is_outdated() && !was_outdated));
       self->gate_.host().post([self, read, is_unchanged, is_stale = loop.is_stale()] {
@@ -83,7 +83,7 @@ class WaitingRead : public std::enable_shared_from_this<WaitingRead> {
     }
   }
 
-  // Silence may mean that this server is cut off, so it counts only after another read barrier.
+  // A server that is cut off hears of no changes, so "unchanged" is answered only after another read barrier.
   void wake() {
     const auto read_in_turn = [self = shared_from_this()](const ApiCall& /*call*/) {
       self->waiters_.in_turn([self](FeedWaiters::Token turn) {

@@ -63,7 +63,7 @@ void TreeFollower::add(const tree::ZnodeChange& change) {
   pass_on(&ChangeSink::add, change);
 }
 
-// Grants are not kept for past states, so a listing cannot go on under other ones.
+// Past states do not include the grants, so a change of the access rules ends every listing.
 void TreeFollower::add_rule(const tree::AccessChange& step) {
   past_.lose_all();
   ring_all();

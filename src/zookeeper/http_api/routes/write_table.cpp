@@ -31,7 +31,7 @@ ApiRoutes znode_write_rows() {
                      "extendedTypesEnabled=true.");
   const Param session = session_token_parameter();
   const Param sequence = sequence_parameter();
-  // Without their defaults, the handler can tell that mode and acl were given to an operation that ignores them.
+  // mode and acl have no default here, so that the handler can refuse them in an operation that does not use them.
   static const ApiParameters operation{
       Param::choice("op", "check create set delete absent put get stat holds",
                     "A check fails unless the znode exists, and absent fails if it does. A put creates the znode with "

@@ -119,7 +119,7 @@ void DirectCalls::poll() {
              is_still_waiting(tree, place->key);
     });
   };
-  // If the gate refuses, all of them ask again, and learn why.
+  // If the gate refuses, each waiting call asks again by itself, and so gets the refusal.
   gate_.ask(ReadLevel::session, keep_those_to_wake, [this, places](const auto& /*still_waiting*/) {
     for (const std::shared_ptr<Place>& place : *places) {
       if (const auto found = entries_.find(place->owner); found != entries_.end() && found->second.place == place) {

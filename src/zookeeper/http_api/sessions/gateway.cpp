@@ -29,7 +29,7 @@ void Gateway::submit(const std::shared_ptr<GatewayCall>& call) {
 
 void Gateway::use_link(const std::shared_ptr<GatewayCall>& call) {
   if (call->refuse_if_abandoned()) {
-    return;  // A new link would take the session away from the server at which its caller now writes.
+    return;  // Resuming the session here would take it from the server to which the caller has moved.
   }
   GatewayLink* const link = link_for(*call);
   if (link == nullptr) {

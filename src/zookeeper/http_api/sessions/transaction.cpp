@@ -39,7 +39,7 @@ void write_step_keys(JsonWriter& json, const TransactionStep& step, const wire::
 
 }  // namespace
 
-// A holder stays the holder for as long as its key exists, so `holds` can become an ordinary check (W-113).
+// `holds` needs no plan. A holder keeps the lock while its key exists, so a check of that key will do (W-113).
 bool Transaction::needs_plan() const {
   return sequence > 0 || else_from || std::ranges::any_of(steps, [](const TransactionStep& step) {
            return kind_of(step) != wire::StepKind::plain && kind_of(step) != wire::StepKind::holds;
@@ -118,7 +118,9 @@ StepRefusal Transaction::refusal_for(const wire::StepFailure& failure) const {
                                     : path + " only waits in the queue of its lock, and does not hold it."};
   } else if (failure.reason == Reason::too_large) {
     refusal = {413, "TooLarge",
-               path + ": the transaction reads too much, or creates too many parents. Nothing was changed."};
+               path + ": the transaction reads too much, or creates too many parents or ACLs. Nothing was changed."};
+  } else if (failure.status == tree::Status::node_exists && step.verb == "put") {
+    refusal = {409, "NodeExists", path + " exists with another ACL. Change that ACL first, or leave out acl."};
   } else {
     const wire::ErrorInfo* const info = wire::find_error(failure.status);
     const bool lacks_parent = failure.status == tree::Status::no_node && step.verb == "create";

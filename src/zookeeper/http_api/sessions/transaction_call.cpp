@@ -141,6 +141,9 @@ void TransactionCall::send_planned() {
 void TransactionCall::on_planned_reply(const zk::Result<std::string>& body) {
   const zk::Result<wire::TransactionReply> done = planned_reply_in(body);
   is_sent_ = false;
+  if (done && done->is_repeated) {
+    subject().operation = {};  // A repeat has changed nothing, so it gets no line in the audit log.
+  }
   if (!done) {
     refuse(done.error());
   } else if (done->error) {

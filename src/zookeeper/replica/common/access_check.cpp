@@ -179,7 +179,7 @@ std::string explain_grants(const tree::Tree& tree, tree::CredentialsView login, 
              : "The subtree " + guard + " is guarded, and the identity has no grant at this path or above it.";
 }
 
-// The answers for all permissions, as sets of their bits. A permission that is in neither of the first two depends.
+// The answers as sets of permission bits. One that is neither allowed nor denied depends on the address or login.
 struct Verdict {
   std::int32_t allowed = 0;
   std::int32_t denied = 0;
@@ -195,7 +195,7 @@ Verdict verdict_of(const tree::Tree& tree, const std::vector<Login>& logins, con
     const std::vector<std::string_view> networks = networks_for(tree, subject, bit);
     std::optional<std::pair<bool, bool>> previous;
     for (const Login& login : logins) {
-      // If one of the networks helps, all do. A network's own address lies within it.
+      // Any of these networks gives the same answer, so the check uses the base address of one.
       const bool anywhere = decide(tree, login, subject, bit);
       const bool somewhere =
           anywhere || (!networks.empty() && decide_at(tree, login, split(networks.front(), '/').front(), subject, bit));

@@ -17,7 +17,7 @@ std::string key_prefix_of(SessionId session) {
   return "q_" + hex_digits(static_cast<std::uint64_t>(raw(session))) + "_";
 }
 
-// The znode just before the key is the same contender's second one.
+// A contender has two znodes with consecutive numbers, so the number just below the key is skipped.
 std::string contender_ahead(const tree::Tree& tree, std::string_view key, bool wants_first) {
   std::int64_t lowest = wire::sequence_number(key).value_or(0) - 1;
   std::string ahead;

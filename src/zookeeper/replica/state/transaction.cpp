@@ -1,5 +1,6 @@
 #include "zookeeper/replica/state/transaction.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <expected>
@@ -8,6 +9,7 @@
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "support/base/ensure.hpp"
 #include "support/base/text.hpp"
@@ -82,7 +84,7 @@ class StepList {
 
  private:
   [[nodiscard]] bool is_too_large() const {
-    return std::cmp_greater(effects_.reply.size() + parent_bytes_, plan_.result_bytes_max);
+    return std::cmp_greater(std::max(effects_.reply.size() + parent_bytes_, acl_bytes_), plan_.result_bytes_max);
   }
 
   [[nodiscard]] Status check_grant(std::string_view path, tree::Right right) const {
@@ -130,6 +132,10 @@ class StepList {
       return failure_of(result.status);
     }
     if (auto* const made = std::get_if<tree::Create>(&effects_.operations.emplace_back(operation))) {
+      // The history records the ACL of each new znode, and an inherited one is not limited by the request's size.
+      for (const tree::AclEntry& entry : made->acl) {
+        acl_bytes_ += entry.identity.scheme.size() + entry.identity.id.size();
+      }
       made->acl = {};
       result.path = effects_.paths.emplace_front(result.path);
     }
@@ -162,19 +168,28 @@ class StepList {
       const StepOutcome parents = create_parents(wanted.path);
       return parents ? create(wanted, inherits_acl) : parents;
     }
+    if (!tree_.allows(present->acl, tree::permission::write, context_.credentials)) {
+      return failure_of(Status::no_auth);
+    }
+    // A put changes no ACL, and the value must not get less protection than its caller has asked for.
+    if (!inherits_acl && !is_same_acl(wanted.acl, tree_.acls().entries(present->acl))) {
+      return failure_of(Status::node_exists);
+    }
     if (has_lifetime_of(wanted, present->stat)) {
       return write(tree::SetData{.path = wanted.path, .data = wanted.data});
     }
     // A znode cannot change its kind. Keeping it would let the new value end with another session, or never.
-    if (!tree_.allows(present->acl, tree::permission::write, context_.credentials)) {
-      return failure_of(Status::no_auth);
-    }
     wanted.acl = tree_.acls().entries(present->acl);  // The ACL of a deleted znode lasts until the commit.
     const StepOutcome removed = write(tree::Delete{.path = wanted.path});
     return removed ? write(wanted) : removed;
   }
 
-  // A put that asks for no special kind of znode is content with any.
+  [[nodiscard]] bool is_same_acl(tree::AclView wanted, tree::AclView present) const {
+    std::vector<tree::AclEntry> entries;
+    return tree::AclTable::normalise(wanted, context_.credentials, entries) == Status::ok &&
+           std::ranges::equal(entries, present);
+  }
+
   [[nodiscard]] bool has_lifetime_of(const tree::Create& wanted, const tree::Stat& present) const {
     if (tree::is_ephemeral(wanted.mode)) {
       return present.ephemeral_owner == raw(context_.session);
@@ -183,7 +198,7 @@ class StepList {
     if (tree::has_ttl(wanted.mode)) {
       return expiry.ttl_ms > 0 && expiry.ttl_ms == wanted.ttl;
     }
-    return !tree::is_container(wanted.mode) || expiry.is_container;
+    return present.ephemeral_owner == 0 && expiry.ttl_ms == 0 && expiry.is_container == tree::is_container(wanted.mode);
   }
 
   // The parents count against the limit on the results, because their paths grow with the square of the depth.
@@ -203,6 +218,11 @@ class StepList {
   }
 
   [[nodiscard]] StepOutcome read(std::string_view path, bool with_data) const {
+    // A check needs only the right to see a stat, which a grant also gives on its ancestors.
+    if (const Status granted = check_grant(path, with_data ? tree::Right::read : tree::Right::exists);
+        granted != Status::ok) {
+      return failure_of(granted);
+    }
     const Status status = tree_.check(context_.credentials, {.path = path});
     if (status != Status::ok && status != Status::no_node) {
       return failure_of(status);
@@ -256,6 +276,7 @@ class StepList {
   HolderChecks holders_;
   TransactionEffects effects_;
   std::size_t parent_bytes_ = 0;
+  std::size_t acl_bytes_ = 0;
 };
 
 TransactionEffects effects_of_error(const wire::TransactionReply& reply, Status status) {

@@ -48,20 +48,37 @@ std::size_t growth(const Other& /*other*/, const tree::Tree& /*tree*/) {
   return 0;
 }
 
-// What a plan adds to its operations: the parents that a put creates, and the values that a receipt keeps.
+// The size of one step's result in a reply, or a little more.
+std::size_t result_bytes_of(wire::StepKind kind, const tree::Operation& operation, std::string_view path,
+                            const tree::Tree& tree) {
+  constexpr std::size_t bare_bytes = 5;
+  constexpr std::size_t with_stat_bytes = 96;
+  if (kind == wire::StepKind::get) {
+    return with_stat_bytes + tree.find(path).value_or(tree::ZnodeView{}).data.size();
+  }
+  if (std::holds_alternative<tree::Create>(operation)) {
+    return with_stat_bytes + path.size();
+  }
+  return kind == wire::StepKind::stat || std::holds_alternative<tree::SetData>(operation) ? with_stat_bytes
+                                                                                          : bare_bytes;
+}
+
+// What a plan adds to its operations: the parents that a put creates, and the reply that a receipt keeps. A small
+// receipt counts as part of its session, so that a numbered delete still works when the tree is full.
 std::size_t growth_by_plan(const wire::MultiRequest& multi, const tree::Tree& tree) {
+  constexpr std::size_t small_receipt_bytes = 1024;
   const wire::TransactionPlan plan = wire::decode_plan(multi.plan, multi.operations).value_or(wire::TransactionPlan{});
   std::size_t bytes = 0;
+  std::size_t receipt_bytes = 0;
   for (std::size_t at = 0; at < plan.steps.size(); ++at) {
     const std::string_view path = std::visit([](const auto& each) { return each.path; }, multi.operations[at]);
     if (plan.steps[at].kind == wire::StepKind::put && path.starts_with('/')) {
       const std::string_view missing = path.substr(nearest_existing(tree, path).size());
       bytes += znode_bytes * static_cast<std::size_t>(std::ranges::count(missing.substr(missing.empty() ? 0 : 1), '/'));
-    } else if (plan.steps[at].kind == wire::StepKind::get && plan.sequence > 0) {
-      bytes += tree.find(path).value_or(tree::ZnodeView{}).data.size();
     }
+    receipt_bytes += plan.sequence > 0 ? result_bytes_of(plan.steps[at].kind, multi.operations[at], path, tree) : 0;
   }
-  return bytes;
+  return bytes + (receipt_bytes > small_receipt_bytes ? receipt_bytes : 0);
 }
 
 std::size_t growth(const wire::MultiRequest& multi, const tree::Tree& tree) {

@@ -105,7 +105,7 @@ std::optional<TransactionPlan> decode_plan(ByteView bytes, std::span<const tree:
   return plan;
 }
 
-// It begins after result_bytes_max, which follows a setting of the server that has taken the request.
+// The hash leaves out result_bytes_max, because that depends on the server that has taken the request.
 std::int64_t fingerprint_of(ByteView body) {
   constexpr std::size_t sequence_offset = 17;
   return static_cast<std::int64_t>(checksum(body.substr(std::min(sequence_offset, body.size()))));

@@ -17,7 +17,7 @@
 
 namespace quorate::wire {
 
-// The feature level from which log entries may hold a plan, and snapshots the receipts of sessions.
+// From this feature level on, a log entry may hold a plan, and a snapshot may hold the receipts of sessions.
 inline constexpr std::uint32_t transactions_level = 14;
 
 // The values are stored in the log. The comments name the element that stands for the step.
