@@ -102,7 +102,7 @@ def a_small_request_takes_little_memory(options):
     """W-111, W-115"""
     with Fixture(options, "treeMemoryLimitInMb=16", count=1) as up:
         client, own = up.client(), up.session()
-        acl = [(31, "world", "anyone"), *[(1, "digest", f"user{number}:{'x' * 200}") for number in range(500)]]
+        acl = [(31, "world", "anyone"), *[(1, "digest", f"{'u' * 400}{number}:{'A' * 27}=") for number in range(250)]]
         same(client.create("/wide", acl=acl).error, 0, "a parent with a large ACL")
         txn(up, *[op("put", f"/wide/{number}", data="") for number in range(100)], error="TooLarge")
         txn(up, op("put", "/wide" + "/x" * 100, data=""), error="TooLarge")

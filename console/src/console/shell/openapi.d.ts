@@ -2736,7 +2736,7 @@ export interface operations {
                 path: string;
                 /** @description Pass tag of the last answer, also of an error. It needs wait_ms. */
                 tag?: string;
-                /** @description How long to wait for another tag. It needs tag. */
+                /** @description How long to wait for another tag. Without one, it does not wait. */
                 wait_ms?: number;
                 /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
                 read_level?: "linearizable" | "lease" | "session";
@@ -2774,7 +2774,7 @@ export interface operations {
                 limit?: number;
                 /** @description Pass tag of the last answer, also of an error. It needs wait_ms. */
                 tag?: string;
-                /** @description How long to wait for another tag. It needs tag. It cannot be combined with after. */
+                /** @description How long to wait for another tag. Without one, it does not wait. It cannot be combined with after. */
                 wait_ms?: number;
                 /** @description How recent the answer must be. Level session needs no quorum, and can miss writes. */
                 read_level?: "linearizable" | "lease" | "session";

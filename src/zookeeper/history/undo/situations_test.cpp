@@ -1,6 +1,7 @@
 // H-501 and H-508 to H-515, on short histories.
 
 #include <gmock/gmock.h>
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <ranges>
 
@@ -261,9 +262,8 @@ TEST_F(UndoSituations, common_names_and_values_and_moved_znodes_make_no_copy) { 
   requests(4, "+/secret/on:true +/secret/gone:true +/secret/empty: +/secret/file:distinctive");
   requests(bob, "-/secret/gone -/secret/empty +/m/file:distinctive -/secret/file");
   for (int job = 0; job < 10; ++job) {
-    const std::string path = "/secret/job" + std::to_string(job);
-    request(bob, "+" + path + ":waiting-for-a-worker +" + path + "/state:" + std::to_string(job));
-    request(bob, "-" + path + "/state -" + path);
+    request(bob, fmt::format("+/secret/job{0}:waiting-for-a-worker +/secret/job{0}/state:{0}", job));
+    request(bob, fmt::format("-/secret/job{0}/state -/secret/job{0}", job));
   }
   requests(ann, "+/other/flag:true +/other/blank: +/other/file:distinctive +/other/state:waiting-for-a-worker");
   server.page_changes = 100;
