@@ -131,9 +131,17 @@ def lint_cpp(files: list[str], new_files: list[str], tree: pathlib.Path, checks:
     return all(results)
 
 
+def opens_its_source(header: str, files: list[str]) -> bool:
+    """Whether one of `files` is the header's source and includes it first, which checks the header too."""
+    source = header.removesuffix(".hpp") + ".cpp"
+    first = re.search(r"^#include (.*)", (ROOT / source).read_text(), re.M) if source in files else None
+    return first is not None and first[1] == f'"{header.removeprefix("src/")}"'
+
+
 def compile_alone(files: list[str], tree: pathlib.Path) -> bool:
     """Compiles each C++ file by itself. In the build, its neighbors may supply a header that it fails to include."""
     wanted = [name for name in files if re.fullmatch(r"(src|include)/.*\.[ch]pp", name)]
+    wanted = [name for name in wanted if not opens_its_source(name, wanted)]
     # A header needs no flags but the include paths and definitions, so it gets those of all units.
     units = translation_units(tree)
     pattern = re.compile(r"(?<!\S)(?:-[DI]|-isystem\n).+")

@@ -28,6 +28,11 @@ def fresh(boss):
     return path
 
 
+def withheld(path):
+    """Each znode gets another value, because an undo takes an equal one for the copy of a deleted znode."""
+    return b"withheld!" + path.encode()
+
+
 def requests(path, czxid=0):
     """Who may send each opcode, and its body."""
     new, read, version = path + "/new", path_and_flag(path, False), path_and_number(path, -1)
@@ -170,7 +175,7 @@ def api_routes(site):
     for (route, level), (who, held) in itertools.product(levels.items(), PEOPLE.items()):
         for exists in {True, held != ANYONE or level == ANYONE}:
             path = fresh(boss) if exists else f"{TEAM}/absent"
-            parameters = routes(path, hex(boss.set(path, b"withheld!").zxid - 1), hex(holder.session.id))[level][route]
+            parameters = routes(path, hex(boss.set(path, withheld(path)).zxid - 1), hex(holder.session.id))[level][route]
             if "session" in parameters:
                 parameters["session"] = json.loads(site.http(who, "POST", "/api/v1/session/open", {})[1]).get("session")
             if route == "POST undo":
@@ -241,7 +246,7 @@ def commands(site):
     boss, holder, wrong = site.session("boss"), lock_holder(site), []
     for (line, level), (who, held) in itertools.product(lines.items(), PEOPLE.items()):
         path = fresh(boss)
-        zxid = boss.set(path, b"withheld!").zxid
+        zxid = boss.set(path, withheld(path)).zxid
         name, *words = shlex.split(line.format(p=path, now=zxid, before=zxid - 1, session=hex(holder.session.id)))
         if name == "resolve":
             boss.create(f"{path}/web")
