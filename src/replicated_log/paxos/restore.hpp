@@ -45,8 +45,8 @@ struct Backup {
 // Returns the id of the cluster that a restore or a rescue starts from `backup`. It is a restored_cluster_id() with 32
 // random bits, and 32 bits that are derived from the id of `backup.source`.
 [[nodiscard]] ClusterId replacement_id(const Backup& backup, std::uint64_t random);
-// Returns whether `cluster` descends from `old` by up to 16 restores or rescues, with any accepted losses between them
-// . Both are first halves of cluster ids.
+// Returns whether `cluster` descends from `old` by up to 16 restores or rescues, with any accepted losses between them,
+// or whether both were started from the same ancestor. Both arguments are first halves of cluster ids.
 [[nodiscard]] bool replaces(std::uint64_t cluster, std::uint64_t old);
 
 // Returns whether `cluster` started from `backup` or is the cluster that `backup` was taken from. Either way it has
