@@ -175,7 +175,8 @@ def api_routes(site):
     for (route, level), (who, held) in itertools.product(levels.items(), PEOPLE.items()):
         for exists in {True, held != ANYONE or level == ANYONE}:
             path = fresh(boss) if exists else f"{TEAM}/absent"
-            parameters = routes(path, hex(boss.set(path, withheld(path)).zxid - 1), hex(holder.session.id))[level][route]
+            before = boss.set(path, withheld(path)).zxid - 1
+            parameters = routes(path, hex(before), hex(holder.session.id))[level][route]
             if "session" in parameters:
                 parameters["session"] = json.loads(site.http(who, "POST", "/api/v1/session/open", {})[1]).get("session")
             if route == "POST undo":

@@ -1,7 +1,7 @@
 // H-501 and H-508 to H-515, on short histories.
 
-#include <gmock/gmock.h>
 #include <fmt/format.h>
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <ranges>
 
