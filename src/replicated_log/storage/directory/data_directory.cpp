@@ -409,9 +409,9 @@ Result<void> DataDirectory::write_slot() {
     // more than a backup that shares the file.
   }
   ++slot_.number;
-  // A copy keeps the creation time of its original until its doubt ends, so that a restart does not end it.
   is_copy_trusted_ = is_copy_trusted_ || (is_copy_ && !slot_.is_in_doubt);
-  slot_.birth = is_doubted_copy() ? slot_.birth : birth();
+  // A copy in doubt records a time that no file has. So it stays a copy, even on the files of its original.
+  slot_.birth = is_doubted_copy() ? UINT64_MAX : birth();
   if (auto written = identity_file_->write((slot_.number % 2) * slot_bytes, encode_slot(slot_)); !written) {
     --slot_.number;  // The next attempt goes to the same slot: the other one may now be the only intact one.
     return written;

@@ -146,6 +146,23 @@ TEST(StorageDoubt, begins_with_a_copy_that_was_put_back) {  // F-706
   EXPECT_GT(at, 10U);
 }
 
+TEST(StorageDoubt, a_doubted_copy_stays_one_on_the_files_of_its_original) {
+  const auto starts_as_copy = [](Disk& disk) {
+    disk.restart();
+    auto directory = storage::DataDirectory::open(wire::content_format, disk, test_paths, test_identity);
+    EXPECT_TRUE(directory && directory->begin_start(0));
+    return directory && directory->is_doubted_copy();
+  };
+  Disk disk;
+  EXPECT_FALSE(starts_as_copy(disk));
+  EXPECT_FALSE(starts_as_copy(disk));
+  const Disk original = disk;
+  disk.copy_files();
+  EXPECT_TRUE(starts_as_copy(disk));
+  disk.copy_files_over(original);
+  EXPECT_TRUE(starts_as_copy(disk));
+}
+
 // The old directory keeps its creation times when the files of the spare disk are copied back over it.
 TEST(StorageDoubt, a_copy_over_old_files_becomes_younger_than_its_source) {
   const auto birth_after_start = [](Disk& disk) {
