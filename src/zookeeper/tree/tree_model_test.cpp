@@ -391,7 +391,11 @@ class Twins {
     }
     const auto found = model_.znodes.find(path);
     const std::int32_t aversion = found == model_.znodes.end() ? -1 : found->second.aversion;
-    return SetAcl{.path = path, .acl = random_acl(), .version = prng_.chance(1, 2) ? -1 : aversion};
+    const std::int64_t czxid = found == model_.znodes.end() ? 0 : raw(found->second.czxid);
+    return SetAcl{.path = path,
+                  .acl = random_acl(),
+                  .version = prng_.chance(1, 2) ? -1 : aversion,
+                  .czxid = Zxid{prng_.chance(1, 4) ? czxid + prng_.between(0, 1) : -1}};
   }
 
   OperationResult apply(const Operation& operation) {

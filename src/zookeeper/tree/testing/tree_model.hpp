@@ -459,7 +459,7 @@ class TreeModel {
       return {.status = status};
     }
     const std::string path(operation.path);
-    if (!znodes.contains(path)) {
+    if (!znodes.contains(path) || (raw(operation.czxid) >= 0 && znodes.at(path).czxid != operation.czxid)) {
       return {.status = Status::no_node};
     }
     ModelZnode& znode = znodes.at(path);
