@@ -24,13 +24,14 @@ void BackClient::send(const std::string& body, Time now) {
   sent_ = now;
 }
 
-void BackClient::send_request(Time now) {
+void BackClient::send_request(Time now, bool is_write) {
   constexpr std::int32_t ping_xid = -2;
   std::string body;
   wire::Writer writer(body);
-  writer.write_int(writes_ ? ++xid_ : ping_xid);
-  writer.write_int(std::to_underlying(writes_ ? wire::Opcode::create : wire::Opcode::ping));
-  if (writes_) {
+  writer.write_int(is_write ? ++xid_ : ping_xid);
+  writer.write_int(std::to_underlying(is_write ? wire::Opcode::create : wire::Opcode::ping));
+  path_.clear();
+  if (is_write) {
     const tree::AclEntry open{.permissions = 31, .identity = {.scheme = "world", .id = "anyone"}};
     path_ = fmt::format("/c{}-{}", number_, xid_);
     writer.write_string(path_);
@@ -46,7 +47,7 @@ void BackClient::disconnect() {
   is_connected_ = false;
 }
 
-void BackClient::turn(Time now, bool loses_password) {
+void BackClient::turn(Time now, bool loses_password, bool may_write) {
   if (socket_ == nullptr) {
     return;
   }
@@ -63,7 +64,7 @@ void BackClient::turn(Time now, bool loses_password) {
     last_zxid = std::max(last_zxid, reader.read_long());
     if (reader.read_int() == 0) {
       answered = now;
-      if (writes_) {
+      if (!path_.empty()) {
         acknowledged.push_back(path_);
       }
     }
@@ -77,7 +78,7 @@ void BackClient::turn(Time now, bool loses_password) {
     password = reader.read_buffer();
     is_connected_ = true;
   }
-  send_request(now);
+  send_request(now, writes_ && may_write);
 }
 
 }  // namespace quorate::lab::migration

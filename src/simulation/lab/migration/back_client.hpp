@@ -19,8 +19,8 @@ class BackClient {
   [[nodiscard]] bool needs_server() const { return socket_ == nullptr; }
   void connect(std::shared_ptr<ClientSocket> socket, Time now);
   // Reads a reply, if there is one, and sends the next request. With `loses_password`, the connection breaks before the
-  // reply to a resume is read.
-  void turn(Time now, bool loses_password);
+  // reply to a resume is read. Unless `may_write`, the request is a ping.
+  void turn(Time now, bool loses_password, bool may_write);
 
   std::int64_t session = 0;
   std::string password = std::string(limits::password_bytes, '\0');
@@ -31,7 +31,7 @@ class BackClient {
 
  private:
   void send(const std::string& body, Time now);
-  void send_request(Time now);
+  void send_request(Time now, bool is_write);
   void disconnect();
 
   const std::size_t number_;
@@ -40,7 +40,7 @@ class BackClient {
   bool is_connected_ = false;
   Time sent_ = 0;
   std::int32_t xid_ = 0;
-  std::string path_;  // The path of the open create.
+  std::string path_;  // The path of the open create; empty if a ping is open.
 };
 
 }  // namespace quorate::lab::migration

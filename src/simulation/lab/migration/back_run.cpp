@@ -121,9 +121,14 @@ class BackRun final : private RunBase {
     });
   }
 
+  // After healing, clients only ping while the leader is overloaded. Otherwise a follower never catches up, and the way
+  // back rightly refuses to begin.
   void run_clients() {
+    const Id leader = is_healed_ ? quorate_leader() : 0;
+    const bool is_overloaded = leader != 0 && cluster().server(leader)->has_throttled_backlog();
+    simulation_.count("writes that waited for a throttled leader before the way back", is_overloaded ? 1 : 0);
     for (BackClient& client : cluster().clients()) {
-      client.turn(simulation_.now(), has_faults() && random_.chance(1, 5));
+      client.turn(simulation_.now(), has_faults() && random_.chance(1, 5), /*may_write=*/!is_overloaded);
       if (cluster().checks("M-606") && client.has_expired) {
         simulation_.violate("M-606", "Quorate has refused the live session " + hex_id(client.session));
       }

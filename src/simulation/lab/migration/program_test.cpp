@@ -35,6 +35,11 @@ TEST(Regressions, clients_write_faster_than_a_throttled_leader_commits) {  // I-
                           migration_with_faults_for(60));
 }
 
+TEST(Regressions, a_throttled_leader_has_no_capacity_left_before_the_way_back) {  // M-607
+  sim::testing::seek_goal("writes that waited for a throttled leader before the way back", 1583442210,
+                          migration_with_faults_for(10));
+}
+
 TEST(Regressions, an_earlier_partition_ends_while_only_a_quorum_should_be_connected) {  // I-407
   sim::testing::seek_goal("cuts that the end of an earlier partition has undone", 46, migration_with_faults_for(6));
 }

@@ -126,12 +126,10 @@ bool QuorateNode::try_write() {
 }
 
 bool QuorateNode::has_throttled_backlog() const {
-  constexpr std::uint64_t backlog_entries = 200;  // A switch begins only if no voter lags by more than 256.
   const raft::Core& core = replica_->core();
   return core.config().limits.inflight_messages_max == 1 &&
-         std::ranges::any_of(core.peers(), [&core](const raft::Progress& peer) {
-           return peer.state() == raft::ProgressState::replicate &&
-                  raw(peer.match()) + backlog_entries < raw(core.log().last().index);
+         std::ranges::any_of(core.peers(), [](const raft::Progress& peer) {
+           return peer.state() == raft::ProgressState::replicate && peer.lag.is_behind();
          });
 }
 

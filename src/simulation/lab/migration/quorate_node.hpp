@@ -43,7 +43,7 @@ class QuorateNode final : public Node {
   [[nodiscard]] BackMember* back() const { return back_.get(); }
   // Submits a client's write, and returns whether the server takes it.
   bool try_write();
-  // Whether this leader was set to replicate one entry per round trip, and a follower has fallen far behind.
+  // Whether this leader was set to replicate one entry per round trip, and a follower does not keep up.
   [[nodiscard]] bool has_throttled_backlog() const;
 
  private:
