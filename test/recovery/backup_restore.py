@@ -164,6 +164,13 @@ def another_cluster(options):
             run(options, "restore", good, empty, "--set-aside", *consent)
             same(protocol.opened(server.start().port).get("/kept").body[0], b"x", "the data")
             server.stop()
+        damaged = file.read_bytes()[:-1]
+        file.write_bytes(damaged)
+        server.start()
+        run(options, *job)
+        same((server.home / f"nightly.{new_id}").read_bytes(), damaged, "the damaged backup of another cluster")
+        said = run(options, "verify", server.home / "weekly", code=FAILED)
+        check("weekly does not exist" in said, said)
     finally:
         server.destroy()
 

@@ -65,8 +65,10 @@ Result<DataDirectory> DataDirectory::inspect(const formats::ContentFormat& forma
     return std::unexpected(checked.error());
   }
   if (!*exists) {
-    return failure(ErrorCode::not_found, fmt::format("{} is not a Quorate data directory: it has no file \"identity\"",
-                                                     directory.paths_.data));
+    const std::string& data = directory.paths_.data;
+    return failure(ErrorCode::not_found, disk.exists(data).value_or(true)
+                                             ? data + " is not a Quorate data directory: it has no file \"identity\""
+                                             : data + " does not exist");
   }
   if (const auto loaded = directory.load(); !loaded) {
     return std::unexpected(loaded.error());
