@@ -193,7 +193,9 @@ def peers():
     yield from (bytes([append, 9, 0, 0, 1, 1]) + batch for log, _ in landings() for _, payload in records(log) for batch in batches(payload))
     number, one, many = bytes([1]), bytes(8), bytes([1]) * 40
     yield bytes([writes]) + number * 2 + one + number * 3 + b"\3abc"
-    yield from (bytes([kind]) + many[:size] for kind in range(16, 36) for size in (1, 2, 9, 10, 11, 18, 20))
+    yield from (bytes([kind]) + many[:size] for kind in range(16, 52) for size in (1, 2, 9, 10, 11, 18, 20))
+    application = 34
+    yield bytes([application]) + number * (65 << 10)  # It is too long for its frame.
     seats = b"\1\1" + bytes(16)
     yield from (bytes([founding]) + bytes(16) + content for content in (b"\0" + one + b"\0", b"\1" + one + b"\1\1" + seats + b"\0\1\0"))
     yield from (bytes([founding]) + bytes(16) + b"\2" + seats + bytes([kind]) + b"\1\1" * 4 for kind in range(7))

@@ -46,6 +46,11 @@ void read_frames(ByteView bytes, formats::Lane lane) {
 }
 
 void read_payload(const formats::Frame& frame) {
+  // FrameReader refuses a longer payload before any decoder sees it.
+  if (const formats::FrameRule* const rule = formats::find_frame_rule(frame.type);
+      rule != nullptr && frame.payload.size() > rule->payload_bytes_max) {
+    return;
+  }
   std::string again;
   formats::FrameCounter counter;
   if (frame.type == formats::FrameType::founding) {
@@ -70,7 +75,7 @@ void read_payload(const formats::Frame& frame) {
     formats::encode_peer_message(again, *message, counter, entries);
   }
   // Batches may be cut otherwise than we would cut them.
-  ensure(frame.type == formats::FrameType::append_request ||
+  ensure(frame.type == formats::FrameType::append_request || frame.type == formats::FrameType::repair_entries ||
              ByteView(again).substr(formats::frame_header_bytes) == frame.payload.view(),
          "a message has one encoding");
 }
