@@ -86,7 +86,7 @@ class RoundTrip:
         self.run("access", "revoke", f"digest:gone{self.steps}", server=member)
         victim.expect_closed()
 
-    def all_is_kept(self, rules):
+    def all_is_kept(self, rules, history_from=0):
         have_the_same_digests(self.cluster)
         for member in self.cluster:
             session = self.owner.session
@@ -95,8 +95,10 @@ class RoundTrip:
             same(len(json.loads(self.run("access", "list", "--json", server=member))["rules"]), rules, "the rules")
         # A member that has fetched a snapshot has a gap, which the others fill.
         story = run(self.options, "history", "/story", "--json", "--server", self.cluster.hosts())
-        same([json.loads(line)["after"]["data"] for line in story.splitlines()],
-             [str(step) for step in range(self.steps, -1, -1)], "the history")
+        steps = [int(json.loads(line)["after"]["data"]) for line in story.splitlines() if line.startswith("{")]
+        same([step for step in steps if step >= history_from], list(range(self.steps, history_from - 1, -1)),
+             "the history")
+        check(len(steps) == self.steps + 1 or "gap" in story, f"the history lacks changes, and shows no gap: {story}")
 
 
 def there_and_back(options):
@@ -114,8 +116,10 @@ def there_and_back(options):
         trip.all_is_kept(7)
         says(trip.run("access", "history"), f"revoked digest:gone{trip.steps}")
         if options.older:
+            # Release 0.7.0 cannot read the journal of this one, and may miss the first changes after its start.
+            recorded = trip.steps + 2
             trip.replace_all(old, with_rules=True)
-            trip.all_is_kept(13)
+            trip.all_is_kept(13, history_from=recorded)
         for member in cluster:
             member.stop()
             member.binary = new

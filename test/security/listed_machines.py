@@ -12,6 +12,7 @@ import sys
 
 from harness import cases, containers, protocol, servers, waiting
 from harness.cases import check, same
+from harness.upgrades import BASE_LEVEL
 
 PEER_PORT = 2888
 SECRET = b"a value for members only"
@@ -242,6 +243,8 @@ def upgrades(options, arrange):
     """One server at a time, and back. In each mixed cluster the leader also dies once."""
     with network(options, options.older) as (members, _):
         arrange(members)
+        for member in members:
+            member.settings["maxFeatureLevel"] = str(BASE_LEVEL)
         serve(*members)
         for binary in (options.quorate, options.older):
             for member in members:
