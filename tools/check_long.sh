@@ -15,7 +15,7 @@
 #   ./check --long library         the library's RocksDB store with 2 GB through 20 kills, and 2,000 simulated runs with attached files
 #   ./check --long package         the Debian packages, with lintian, `cmake --install` from a clone, the schema of the bills of materials, and actionlint
 #   ./check --long portable        the tarballs and packages on other systems and under qemu, and a build with the newest libraries; it needs root
-#   ./check --long playground      the static site, with the playground built by Emscripten: its links, search, size and traces, and the browser tests
+#   ./check --long playground      the static site, with the playground built by Emscripten: its links, search, size and traces, in Chromium and Firefox
 #   ./check --long hostile         clients that break the rules, ten times as many
 #   ./check --long fuzz            20 minutes for each fuzz target (QUORATE_FUZZ_SECONDS: another time)
 #   ./check --long sanitize        all unit tests, and the process tests of commands, admin port, TLS, history and migration, with ASan and UBSan
@@ -132,10 +132,15 @@ long_library() {
 long_package() { ./check package && test/run sbom --quorate "$quorate" --schema --trivy && test/run workflows --actionlint; }
 long_portable() { tools/setup.sh package && test/run portable; }
 long_playground() {
-  local folder
+  local folder firefox
+  # Debian's Firefox lacks commands that Playwright needs.
+  [ -x build/firefox/bin/firefox ] || micromamba create -q -y -p build/firefox --override-channels -c conda-forge 'firefox>=157' || return 1
   folder=$(packaging/build-site) &&
-    (cd console && npm ci --ignore-scripts --prefer-offline --loglevel=error && PLAYGROUND=$PWD/../build/playground npm run test:static &&
-      SITE=$folder node --test test/site.js)
+    (cd console && npm ci --ignore-scripts --prefer-offline --loglevel=error) || return 1
+  for firefox in "" "$PWD/build/firefox/bin/firefox"; do
+    (cd console && export FIREFOX=$firefox && PLAYGROUND=$PWD/../build/playground npm run test:static &&
+      SITE=$folder node --test test/site.js) || return 1
+  done
 }
 long_fuzz() {
   tools/fuzz_seeds.py build/seeds || return 1

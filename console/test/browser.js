@@ -1,11 +1,14 @@
-// What the browser tests share: the binary, processes that end with the test run, and Chromium.
+// What the browser tests share: the binary, processes that end with the test run, and the browser.
 // QUORATE names the binary, CHROMIUM the browser (default: chromium on PATH), SCREENSHOTS a directory for pictures.
+// If FIREFOX names a Firefox, the tests run in that instead.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { chromium } from "playwright-core";
+// From 1.65 on, Playwright needs the command emulation.setMediaFeaturesOverride, which Firefox 157 does not have.
+import { firefox } from "playwright-for-firefox";
 
 export const quorate = process.env.QUORATE ?? new URL("../../build/release/quorate", import.meta.url).pathname;
 
@@ -31,7 +34,14 @@ export function start(words, ready) {
   });
 }
 
-export function launch(flags = []) {
+/** `flags` are for Chromium. Firefox cannot reduce motion for a single page, so it does so for all unless `hasMotion`. */
+export function launch(flags = [], { hasMotion = false } = {}) {
+  if (process.env.FIREFOX)
+    return firefox.launch({
+      channel: "moz-firefox", // An unpatched Firefox, driven over WebDriver BiDi.
+      executablePath: process.env.FIREFOX,
+      firefoxUserPrefs: { "ui.prefersReducedMotion": hasMotion ? 0 : 1, "ui.useOverlayScrollbars": 1 },
+    });
   const onPath = process.env.PATH.split(delimiter).map((directory) => join(directory, "chromium"));
   const executablePath = process.env.CHROMIUM ?? onPath.find((path) => existsSync(path));
   assert.ok(executablePath, "chromium is not on PATH; install it, or set CHROMIUM");

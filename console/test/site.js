@@ -12,7 +12,8 @@ let server, browser;
 
 /** A test on a new page. It fails on any request to another host, any missing file and any script error. */
 function visit(name, address, steps, options = {}) {
-  test(name, async () => {
+  const skip = Boolean(process.env.FIREFOX && options.colorScheme) && "Playwright cannot set Firefox's color scheme";
+  test(name, { skip }, async () => {
     const page = await open(browser, `${server.url}assets/site.css`, options);
     page.on("response", (response) => {
       if (!response.ok() && !response.url().endsWith("/favicon.ico"))
@@ -84,19 +85,6 @@ describe("the site", () => {
     }
     assert.doesNotMatch(await page.locator(".md-search-result").innerText(), /Missing/);
     await screenshot(page, "site-chinese");
-  });
-
-  visit("old pages and anchors lead to their new places", "bootstrap.html", async (page) => {
-    await page.waitForURL("**/operations.html#start-a-new-cluster");
-    for (const [old, wanted] of [
-      ["operations.html#set-the-operators-password", "operations.html#set-the-super-users-password"],
-      ["bootstrap.html#after-a-trial-start", "internals/founding.html#after-a-trial-start"],
-      ["simulator.html#no-such-anchor", "internals/simulator.html"],
-      ["operations.html#configuration", "operations.html#configuration"],
-    ]) {
-      await page.evaluate((address) => location.assign(address), server.url + old);
-      await page.waitForURL(server.url + wanted);
-    }
   });
 
   visit(

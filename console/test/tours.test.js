@@ -25,7 +25,7 @@ const TOURS = [
 ];
 const viewport = { width: 1280, height: 720 };
 
-let server, browser, page;
+let server, browser, animated, page;
 const directory = mkdtempSync(join(tmpdir(), "quorate-tours-"));
 const scenarios = readCaptions();
 const chapters = new Map([...scenarios].filter(([name]) => name.includes(" tour-")));
@@ -65,13 +65,13 @@ function captionFrames(protocol, scenario) {
 
 describe("the tours", () => {
   before(async () => {
-    [server, browser] = await Promise.all([startPlayground(), launch()]);
+    [server, browser, animated] = await Promise.all([startPlayground(), launch(), launch([], { hasMotion: true })]);
     page = await open(browser, server.url, { viewport });
     await idle();
   });
   afterEach(() => assert.deepEqual(page.problems.splice(0), []));
   after(async () => {
-    await browser?.close();
+    await Promise.all([browser?.close(), animated?.close()]);
     server?.stop();
     rmSync(directory, { recursive: true });
   });
@@ -423,7 +423,7 @@ describe("the tours", () => {
 
   test("with motion, a tour whose first caption assumes a leader does not open on the election", async () => {
     for (const tour of ["crash", "membership", "reads"]) {
-      const moving = await open(browser, "about:blank", { viewport, reducedMotion: "no-preference" });
+      const moving = await open(animated, "about:blank", { viewport, reducedMotion: "no-preference" });
       await moving.addInitScript(() =>
         new MutationObserver(() => {
           for (const stage of document.querySelectorAll(".theatre svg"))
@@ -438,7 +438,7 @@ describe("the tours", () => {
   });
 
   test("a link opens a tour, and with motion each step plays up to its caption and stops", async () => {
-    const moving = await open(browser, `${server.url}#tour=paxos`, { viewport, reducedMotion: "no-preference" });
+    const moving = await open(animated, `${server.url}#tour=paxos`, { viewport, reducedMotion: "no-preference" });
     const clock = (on) => on.locator(".clock").innerText();
     await follow(page, "tour=paxos");
     await moving.locator(".tour").waitFor();
