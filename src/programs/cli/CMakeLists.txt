@@ -10,6 +10,7 @@ quorate_component(cli_sim COLD PRELUDE member FILES check_history.cpp sim.cpp si
 # The commands that work on znodes, and those that work on a cluster.
 quorate_component(cli_znodes COLD PRELUDE member FILES connect past znodes history shell edits)
 quorate_component(cli_cluster COLD PRELUDE member FILES init up status admin_client backup migrate reports caps access)
+target_compile_definitions(quorate_cli_cluster PRIVATE BOOST_DISABLE_ASSERTS)  # As for net_http.
 include(${PROJECT_SOURCE_DIR}/cmake/init_scripts.cmake)
 target_sources(quorate_cli_cluster PRIVATE ${init_scripts})
 # It prints millions of znodes and transactions, so it is not COLD.

@@ -65,15 +65,12 @@ Result<DataDirectory> DataDirectory::inspect(const formats::ContentFormat& forma
     return std::unexpected(checked.error());
   }
   if (!*exists) {
+    const char* const why = " is not a Quorate data directory: it has no file \"identity\"";
     const std::string& data = directory.paths_.data;
-    return failure(ErrorCode::not_found, disk.exists(data).value_or(true)
-                                             ? data + " is not a Quorate data directory: it has no file \"identity\""
-                                             : data + " does not exist");
+    return failure(ErrorCode::not_found, data + (disk.exists(data).value_or(true) ? why : " does not exist"));
   }
-  if (const auto loaded = directory.load(); !loaded) {
-    return std::unexpected(loaded.error());
-  }
-  return directory;
+  const Result<void> loaded = directory.load();
+  return loaded ? Result<DataDirectory>(std::move(directory)) : std::unexpected(loaded.error());
 }
 
 Result<DataDirectory> DataDirectory::open_nameless(const formats::ContentFormat& format, Disk& disk, Paths paths,

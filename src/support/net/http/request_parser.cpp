@@ -1,4 +1,4 @@
-// The only file that includes Boost.Beast, which takes long to compile.
+// The only file of the server that includes Boost.Beast, which takes long to compile.
 
 #include "support/net/http/request_parser.hpp"
 
