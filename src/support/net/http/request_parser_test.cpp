@@ -10,8 +10,8 @@ namespace {
 TEST(RequestParser, a_chunked_body_may_arrive_in_pieces_of_any_size) {
   for (const std::string body : {"", "abc"}) {
     for (const std::string trailer : {"", "Name: value\r\n"}) {
-      const std::string bytes = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" +
-                                (body.empty() ? "" : "3\r\n" + body + "\r\n") + "0\r\n" + trailer + "\r\n";
+      std::string bytes = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+      bytes.append(body.empty() ? "" : "3\r\nabc\r\n").append("0\r\n").append(trailer).append("\r\n");
       for (std::size_t piece = 1; piece <= bytes.size(); ++piece) {
         const Limits limits;
         RequestParser parser(limits);
