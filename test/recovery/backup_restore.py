@@ -169,7 +169,7 @@ def another_cluster(options):
         server.start()
         run(options, *job)
         same((server.home / f"nightly.{new_id}").read_bytes(), damaged, "the damaged backup of another cluster")
-        said = run(options, "verify", server.home / "weekly", code=FAILED)
+        said = run(options, "verify", server.home / "weekly", code=UNUSABLE)
         check("weekly does not exist" in said, said)
     finally:
         server.destroy()
