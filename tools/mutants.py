@@ -15,6 +15,7 @@ in place of their components of the release build. Exit code 1: one survived, or
 import argparse
 import concurrent.futures
 import dataclasses
+import functools
 import hashlib
 import json
 import math
@@ -439,6 +440,7 @@ def cell(text):
     return text.replace("|", "\\|") if text else ""
 
 
+@functools.cache  # A long run names the commit at which it began.
 def head_commit() -> str:
     return subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, text=True).stdout.strip()
 

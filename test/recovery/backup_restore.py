@@ -105,7 +105,8 @@ def admin_command(options):
 
     file, target = server.home / "backup", server.home / "restored"
     run(options, "backup", file, "--admin", admin_of(server), code=INVALID)
-    run(options, "backup", file, "--admin", admin_of(server), "--auth", "super:wrong", code=FAILED)
+    said = run(options, "backup", file, "--admin", admin_of(server), "--auth", "super:wrong", code=FAILED)
+    check("Not authorized" in said and "{" not in said, said)
     run(options, "backup", server.home, "--admin", admin_of(server), *SUPER, code=INVALID)
     same(file.exists(), False, "a failed backup leaves a file")
     run(options, "backup", file, "--server", f"127.0.0.1:{server.port}", *SUPER)

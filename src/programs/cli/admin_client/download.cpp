@@ -4,6 +4,7 @@
 #include <boost/beast/http/buffer_body.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
 
@@ -50,6 +51,11 @@ bool skip_interim_answers(std::string& input) {
 
 // Builds the error for an HTTP status. The body is untrusted and will be printed, so it is truncated and sanitized.
 std::unexpected<Error> refusal(unsigned status, std::string body) {
+  // An admin command gives its reason in a JSON object.
+  const nlohmann::json answer = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
+  if (const auto reason = answer.find("error"); reason != answer.end() && reason->is_string()) {
+    body = reason->get<std::string>();
+  }
   body.resize(std::min(body.size(), refusal_bytes_max));
   std::ranges::replace_if(body, [](char c) { return c < ' ' || c > '~'; }, ' ');
   body.erase(std::unique(body.begin(), body.end(), [](char a, char b) { return a == ' ' && b == ' '; }), body.end());
