@@ -9,6 +9,8 @@ COPY tools/setup.sh tools/toolchain.sh tools/
 ENV PATH=/opt/toolchain/bin:$PATH
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates \
  && tools/toolchain.sh /opt/toolchain && tools/setup.sh run
+# Node.js has its own list of authorities. With the system's too, npm works wherever apt and micromamba do.
+ENV NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt
 COPY . .
 # The most compilers that run at once. The build runs fewer if its memory or its CPU quota is too small for them.
 ARG JOBS
