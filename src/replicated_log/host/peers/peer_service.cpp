@@ -216,7 +216,7 @@ void PeerService::deliver(NodeId from, formats::PeerMessage& message) {
   pace_.received(message, turn_);
   if (const auto* const for_core = std::get_if<raft::Message>(&message);
       for_core != nullptr && std::holds_alternative<raft::VoteRequest>(*for_core)) {
-    first_election_.note_rival();
+    first_election_.note_rival(std::get<raft::VoteRequest>(*for_core));
   }
   const Result<void> taken = node_.step(from, std::move(message));
   observer_.after_message(taken);

@@ -33,6 +33,15 @@ bool FirstElection::is_due(MonoTime now, const AnswerOf& answer_of, std::span<co
   return is_time;
 }
 
+// A rival that asks for real votes has the pre-votes of a quorum, so it is about to win. A campaign would depose it.
+void FirstElection::note_rival(const raft::VoteRequest& request) {
+  has_rival_ = true;
+  if (!request.is_pre) {
+    is_over_ = true;
+    deadline_.reset();
+  }
+}
+
 // A silent server may lead, or know that this server's data or cluster was replaced. It gets the
 // shortest election timeout to say so.
 bool FirstElection::is_ready(MonoTime now, const AnswerOf& answer_of,

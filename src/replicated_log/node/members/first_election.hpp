@@ -27,10 +27,10 @@ class FirstElection {
   // Returns whether Core::campaign_early() is due. `listed` holds the server lines of this server's files.
   [[nodiscard]] bool is_due(MonoTime now, const AnswerOf& answer_of, std::span<const formats::ServerLine> listed);
   // Another server has asked for a vote or a pre-vote.
-  void note_rival() { has_rival_ = true; }
+  void note_rival(const raft::VoteRequest& request);
   // Returns when is_due() may change its answer although no message has arrived.
   [[nodiscard]] std::optional<MonoTime> deadline() const { return deadline_; }
-  // Whether this server has had a leader, or has voted, since it started.
+  // Whether this server has had a leader, or has seen an election, since it started.
   [[nodiscard]] bool is_over() const { return is_over_; }
 
  private:
