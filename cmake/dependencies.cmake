@@ -14,6 +14,9 @@ pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 target_compile_definitions(PkgConfig::PCRE2 INTERFACE PCRE2_CODE_UNIT_WIDTH=8)
 pkg_check_modules(LIBEDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(QUORATE_SASL REQUIRED IMPORTED_TARGET libsasl2 mit-krb5-gssapi mit-krb5)
+# FindPkgConfig rewrites Kerberos's -isystem only in its first run, so the second would change every command and rebuild all.
+set_target_properties(PkgConfig::QUORATE_SASL PROPERTIES
+  INTERFACE_INCLUDE_DIRECTORIES "$CACHE{QUORATE_SASL_INCLUDE_DIRS}" INTERFACE_COMPILE_OPTIONS "$CACHE{QUORATE_SASL_CFLAGS_OTHER}")
 if(QUORATE_PORTABLE)
   include(cmake/portable.cmake)
 else()

@@ -40,6 +40,17 @@ class Scratch(unittest.TestCase):
         return subprocess.run(words, cwd=self.home, stdin=stdin, capture_output=True, text=True, timeout=300, **options)
 
 
+class Configuration(Scratch):
+    def test_a_second_one_changes_no_command(self):
+        """Every commit configures the tree again, and a changed command would rebuild everything."""
+        commands = []
+        for _ in range(2):
+            done = self.call("cmake", "-S", ROOT, "-B", "tree", "-G", "Ninja")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            commands.append((self.home / "tree/compile_commands.json").read_text().splitlines())
+        self.assertEqual(sorted(set(commands[0]) ^ set(commands[1]))[:2], [])
+
+
 class Jobs(Scratch):
     def jobs(self, gib, groups="0::/a/b", **files):
         self.write("proc/meminfo", f"MemTotal:  {gib << 20} kB")
