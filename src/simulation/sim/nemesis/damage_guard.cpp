@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <functional>
+#include <iterator>
 #include <utility>
 
 #include "replicated_log/storage/directory/founding_file.hpp"
@@ -253,7 +254,15 @@ bool DamageGuard::has_copies(const Server* without) const {
     }
     if (server.wear().is_in_doubt || server.wear().faults.is_damaged) {
       Disk disk = server.disk().durable_copy();
-      add_copies(server.format(), disk, machine_paths, forecast(server, disk).has_salvage, copies);
+      // A running server does not read its log again, and gives up its salvage when its repair ends. So the salvage
+      // stands in only for what that server has yet to write.
+      Copies salvaged;
+      add_copies(server.format(), disk, machine_paths, forecast(server, disk).has_salvage, salvaged);
+      add_copies(server.format(), disk, machine_paths, false, copies);
+      const Index written = server.is_serving() ? server.core().durable_index() : Index{};
+      std::ranges::copy_if(salvaged.entries, std::inserter(copies.entries, copies.entries.end()),
+                           [written](raft::LogId id) { return id.index > written; });
+      copies.snapshot = std::max(copies.snapshot, salvaged.snapshot > written ? salvaged.snapshot : Index{});
       continue;
     }
     const LogModel& log = around_.judges.durable_log(server.id());
