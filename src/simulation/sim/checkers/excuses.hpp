@@ -46,7 +46,7 @@ inline constexpr auto excuse_table = std::to_array<Excuse>({
     {"known-damage", "I-107"},
     {"damaged-disk", "H-302, H-304, I-107, R-421, R-614"},
     {"damaged-identity", "R-124, R-125"},
-    {"lost-promise", "I-105, I-108, I-111"},
+    {"lost-promise", "I-105, I-108, I-111, R-501"},
     {"interrupted-write", "R-124"},
     {"fault-during-start", "R-130"},
     {"unsaid-term", "I-101, I-104"},

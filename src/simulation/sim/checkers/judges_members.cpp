@@ -186,9 +186,10 @@ std::vector<raft::LogId> Judges::entries_that_count(Index after) const {
 void Judges::judge_transfer(NodeId id, NodeId to, Term term) {
   const Server& from = server_of(id);
   const Server& heir = server_of(to);
+  const auto holds_all = [&from](const LogModel& log) { return log.at(from.memory.last()) == from.memory.back(); };
   if (checks("R-501", unless_rolled_back(), unless("removed-leader", !has_weight_in(from.counted, id)),
              unless("later-term", heir.newest.term != term)) &&
-      heir.durable.at(from.memory.last()) != from.memory.back()) {
+      !holds_all(heir.durable) && !excuses("R-501", unless("lost-promise", holds_all(heir.former)))) {
     violate("R-501", fmt::format("{} hands over to server {}, which lacks entries", name(id), raw(to)));
   }
 }
