@@ -100,7 +100,11 @@ void LastingFaults::harass(Server& server) {
   const std::uint64_t blow = prng_.below(5);
   const auto cut = [this, for_us](NodeId from, NodeId to) {
     around_.network.cut(from, to);
-    around_.scheduler.after(for_us, [this, from, to] { around_.network.mend(from, to); });
+    around_.scheduler.after(for_us, [this, from, to] {
+      if (!has_ended_) {  // The healing mends all links, and a cut after that belongs to another trial.
+        around_.network.mend(from, to);
+      }
+    });
   };
   if (blow == 0 && server.is_up()) {
     server.pause(for_us);
