@@ -29,6 +29,7 @@ import signal
 import statistics
 import subprocess
 import sys
+import threading
 import time
 
 from jobs import compilers_max
@@ -90,8 +91,8 @@ ENDLESS_MAX = 3  # Simulated runs; so many say that there will be more.
 SIM_OPTIONS = ["--no-shrink", "--run-limit", str(RUN_SECONDS)]
 WALL_SECONDS = 1800  # Of anything: no verdict.
 MEMORY_BYTES = 4 << 30
-# Most mutants die within seconds, so compiling them is most of the work. At -Og, GCC cannot inline what xxHash demands.
-QUICK_COMPILATION = ["-Og", "-g0", "-DXXH_NO_INLINE_HINTS"]
+# With interposition, every call of an external function goes through its symbol. At -Og, GCC cannot inline what xxHash demands.
+BATCH_FLAGS = ["-fsemantic-interposition", "-Og", "-g0", "-DXXH_NO_INLINE_HINTS"]
 
 
 class Misfit(Exception):
@@ -205,7 +206,7 @@ class Build:
             batch = [ROOT / "src" / name for name in names]
             self.units.update({path: (entry["command"], batch) for path in batch})
         self.links = {target: self.link_command(target) for target in targets}
-        self.launcher = ["ccache"] if subprocess.run(["which", "ccache"], capture_output=True).returncode == 0 else []
+        self.compiled, self.locks = {}, {}  # By the source file of a batch.
         self.linker = ["-fuse-ld=gold", "-s"] if shutil.which("ld.gold") else []
 
     def link_command(self, target):
@@ -214,51 +215,56 @@ class Build:
         ).stdout.splitlines()
         return re.sub(r"^: && (.*) && :$", r"\1", listed[-1])
 
-    def sources(self, mutant, scratch):
-        """What has to be compiled anew: the broken sources, and all of a module whose header is broken."""
-        sources = {}
+    def batches(self, mutant: Mutant) -> dict[str, list[pathlib.Path]]:
+        """The unity batches of the broken sources, and all of a module whose header is broken, by their commands."""
+        paths = []
         for file in mutant.files():
-            path = ROOT / file
-            if path.suffix == ".cpp":
-                sources[path] = scratch / file
-            else:
-                for user in sorted(ROOT.joinpath(*pathlib.Path(file).parts[:3]).rglob("*.cpp")):
-                    if not re.search(r"_(test|bench|fuzz)\.cpp$|/testing/", str(user.relative_to(ROOT))):
-                        sources.setdefault(user, user)
-        return sources
+            module = ROOT.joinpath(*pathlib.Path(file).parts[:3])
+            paths += [ROOT / file] if file.endswith(".cpp") else [
+                user for user in sorted(module.rglob("*.cpp"))
+                if not re.search(r"_(test|bench|fuzz)\.cpp$|/testing/", str(user.relative_to(ROOT)))]
+        return dict(self.units[path] for path in paths)
+
+    def compile_file(self, command: str, source: pathlib.Path, *more: str) -> tuple[str, str]:
+        """Returns the new object, and the one of the release build that it replaces."""
+        compiler, *flags = shlex.split(command)
+        at = flags.index("-o")
+        # What a mutant leaves unused is no matter.
+        self.run([compiler, *flags[:at], *more, "-Wno-error", "-o", f"{source}.o", "-c", str(source)])
+        return f"{source}.o", flags[at + 1]
+
+    def compile_batch(self, command: str, batch: list[pathlib.Path], folder: pathlib.Path) -> tuple[str, str]:
+        """The sound sources of a batch, with the headers of `folder` first. Each function can be replaced at the link."""
+        source = folder / f"batch_{hashlib.sha256(command.encode()).hexdigest()[:16]}.cpp"
+        with self.locks.setdefault(source, threading.Lock()):
+            if source not in self.compiled:
+                source.write_text("".join(f'#include "{path}"\n' for path in batch))
+                # A precompiled header would hide a broken one, and does not fit the flags.
+                command = re.sub(r" -include \S+", "", command)
+                self.compiled[source] = self.compile_file(command, source, "-iquote", f"{folder}/src", *BATCH_FLAGS)
+            return self.compiled[source]
 
     def compile(self, mutant, scratch):
-        """Objects that replace whole unity batches, since a sound batch may have inlined the function that is broken.
+        """For each new object, the one that it replaces. The broken files come first, so the linker takes their functions.
 
-        The sound rest of a batch is compiled apart from the broken files, so that mutants of one file share it in the compiler cache.
+        Whole batches are replaced, since the release build may have inlined a broken function. Mutants share the sound ones.
         """
-        sources = self.sources(mutant, scratch)
-        headers = [f"-I{scratch / 'src'}"] if any(file.endswith(".hpp") for file in mutant.files()) else []
-        jobs = {source: self.units[original][0] for original, source in sources.items()}
-        for command, batch in (self.units[original] for original in sources):
-            text = "".join(f'#include "{path}"\n' for path in batch if path not in sources)
-            if text:
-                rest = scratch.parent / f"rest_{hashlib.sha256(text.encode()).hexdigest()[:16]}.cpp"
-                if not rest.is_file():
-                    (scratch / rest.name).write_text(text)
-                    (scratch / rest.name).replace(rest)
-                jobs[rest] = command
-        objects = {}  # For each new object, the one of the release build that it replaces.
-        for number, (source, command) in enumerate(jobs.items()):
-            path = str(scratch / f"{number}_{source.stem}.o")
-            # A mutated header would be hidden by its precompiled original, so the precompiled headers are left out.
-            compiler, *flags = shlex.split(re.sub(r" -include \S+", "", command) if headers else command)
-            objects[path] = flags[flags.index("-o") + 1]
-            flags = [*headers, *flags[: flags.index("-o")], "-Wno-error"]  # What a mutant leaves unused is no matter.
-            flags += QUICK_COMPILATION
-            self.run([*self.launcher, compiler, *flags, "-o", path, "-c", str(source)])
-        return objects
+        has_header = any(file.endswith(".hpp") for file in mutant.files())
+        objects = []
+        for file in (file for file in mutant.files() if file.endswith(".cpp")):
+            command = self.units[ROOT / file][0]
+            command = re.sub(r" -include \S+", "", command) if has_header else command
+            objects.append(self.compile_file(command, scratch / file, "-iquote", f"{scratch}/src"))
+        for command, batch in self.batches(mutant).items():
+            if has_header or any(str(path.relative_to(ROOT)) not in mutant.files() for path in batch):
+                objects.append(self.compile_batch(command, batch, scratch if has_header else scratch.parent))
+        return dict(objects)
 
     def link(self, target, objects, scratch):
         words = [word for word in shlex.split(self.links[target]) if word not in objects.values()]
         at = words.index("-o")
         binary = scratch / pathlib.Path(target).name
-        self.run([*words[:at], *self.linker, *objects, "-o", str(binary), *words[at + 2 :]])
+        self.run([*words[:at], *self.linker, "-Wl,--allow-multiple-definition", *objects, "-o", str(binary), *words[at + 2 :]])
         return binary
 
     def run(self, words):
