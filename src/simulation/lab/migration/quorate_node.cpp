@@ -180,10 +180,10 @@ void QuorateNode::coordinate() {
   }
   if (coordinator_) {
     const bool was_switching = coordinator_->is_switching();
+    const bool was_idle = replica_->migration_steps().has_applied_own();  // The turn itself may propose entries.
     coordinator_->turn(now);
-    if (was_switching && !coordinator_->is_switching() &&
-        replica_->migration().phase == wire::MigrationPhase::following &&
-        !replica_->migration_steps().has_applied_own()) {
+    if (was_switching && !was_idle && !coordinator_->is_switching() &&
+        replica_->migration().phase == wire::MigrationPhase::following) {
       world().count("aborted while the log was not idle", 1);
     }
   }

@@ -181,6 +181,17 @@ TEST(ObedientOperator, an_unmounted_voter_does_not_elect_a_backup_beside_an_inta
   EXPECT_EQ(report.goals.at("incidents that lost writes"), 0U);
 }
 
+TEST(ObedientOperator, an_unmounted_voter_does_not_elect_a_backup_while_a_member_is_silent) {
+  const Incident incident{.fates = {Fate::restored, Fate::unmounted, Fate::stopped}, .voters = 3, .is_guarded = true};
+  Site site(incident, 1, nullptr);
+  Oracle oracle(site, incident);
+  ASSERT_TRUE(IncidentMaker(site, incident, oracle).make());
+  site.at(NodeId{1}).start();
+  site.at(NodeId{2}).start();
+  site.run(120'000);
+  EXPECT_FALSE(site.at(NodeId{1}).takes_clients());
+}
+
 TEST(ObedientOperator, a_quorum_by_weight_goes_on_when_an_old_member_returns_to_a_rescued_cluster) {
   const Incident incident{.fates = {Fate::intact, Fate::intact, Fate::intact},
                           .voters = 3,

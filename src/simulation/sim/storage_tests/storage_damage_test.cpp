@@ -174,6 +174,22 @@ TEST(StorageDamage, a_recycled_segment_is_not_zeroed_and_still_tells_a_torn_writ
   EXPECT_FALSE(look(flipped).may_start());
 }
 
+TEST(StorageDamage, a_blank_sector_does_not_excuse_a_flipped_bit_in_an_earlier_batch) {
+  Disk disk;
+  Promises promises;
+  Life life{disk, promises, large_segments};
+  ASSERT_TRUE(life.start() && life.append(1, 10));
+  const std::uint64_t end = life.wal().extent().end;
+  life.stage(1, 1500);
+  life.stage(1, 1500);
+  disk.crash_at(2, false);
+  ASSERT_FALSE(life.flush());
+  disk.lose_power([sector = 0]() mutable { return sector++ == 4 ? Disk::Fate::lost : Disk::Fate::kept; });
+  ASSERT_TRUE(look(disk).may_start());
+  disk.corrupt(first_segment, end + 700, 1);
+  EXPECT_FALSE(look(disk).may_start());
+}
+
 // The sizes include those that leave the counts no room in the record's padding.
 TEST(StorageDamage, zeros_in_a_value_neither_hide_damage_nor_turn_a_crash_into_damage) {
   for (std::size_t zeros = 2800; zeros < 3100; zeros += 13) {
