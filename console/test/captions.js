@@ -283,6 +283,16 @@ function findOverlaps() {
       .filter((other) => hasArea(common(one.box, other.box)))
       .map((other) => `"${one.words}" covers "${other.words}"`),
   );
+  for (const call of document.querySelectorAll(".call path")) {
+    const points = Array.from({ length: 50 }, (_, index) =>
+      call.getPointAtLength((call.getTotalLength() * index) / 50).matrixTransform(call.getScreenCTM()),
+    );
+    for (const body of document.querySelectorAll(".node .body")) {
+      const { left, top, width } = body.getBoundingClientRect();
+      if (points.some(({ x, y }) => Math.hypot(x - left - width / 2, y - top - width / 2) < width / 2))
+        found.push(`the call to ${call.dataset.server} goes through ${body.closest(".node").ariaLabel}`);
+    }
+  }
   const stage = document.querySelector(".stage")?.getBoundingClientRect();
   for (const { element, words, box } of texts.filter((text) => text.element.closest(".stage .label, .client"))) {
     if (

@@ -5,7 +5,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { after, afterEach, before, describe, test } from "node:test";
 import { launch, open, quorate, screenshot } from "./browser.js";
-import { folder, follow, idle, PHONE, startPlayground } from "./playground.js";
+import { folder, follow, idle, offScreen, PHONE, startPlayground } from "./playground.js";
 
 const STALE_READ = "1 write x 1 @ 0..10\n2 read x = 0 @ 20..30";
 
@@ -16,6 +16,11 @@ const click = (name, on = page) =>
     .getByRole("button", { name, exact: true })
     .click()
     .then(() => idle(on));
+const move = (command, on = page) =>
+  on
+    .getByLabel("Command")
+    .fill(command)
+    .then(() => click("Run", on));
 const texts = (selector, on = page) => on.locator(selector).allTextContents();
 const verdict = (on = page) => on.locator(".verdict").innerText();
 const reload = () => page.reload().then(() => idle(page));
@@ -113,11 +118,6 @@ describe("the challenges", () => {
   });
 
   test("a check keeps the learner's moves, so a right second try solves the challenge", async () => {
-    const move = (command) =>
-      page
-        .getByLabel("Command")
-        .fill(command)
-        .then(() => click("Run"));
     await follow(page, "challenge=late-try");
     await move("write coordinator order");
     await click("Check my moves");
@@ -138,6 +138,28 @@ describe("the challenges", () => {
     await click("Check my moves");
     assert.match(await verdict(), /^Solved/);
     assert.equal((await texts(".moves li")).length, 4);
+  });
+
+  test("the time after the last move survives a visit to another page", async () => {
+    await follow(page, "challenge=late-try");
+    for (const command of ["hold coordinator stock try", "write coordinator order", "run 500ms"]) await move(command);
+    await page.getByRole("link", { name: "Challenges", exact: true }).click();
+    await page.locator(".on-challenges").waitFor();
+    await page.goBack();
+    await page.locator(".on-challenge").waitFor();
+    await idle(page);
+    await click("Check my moves");
+    assert.match(await verdict(), /^Solved/);
+  });
+
+  test("on a phone, a failed check leaves the way to a second try on the screen", async () => {
+    const phone = await open(browser, `${server.url}#challenge=late-try`, { viewport: PHONE });
+    await idle(phone);
+    await move("write coordinator order", phone);
+    await click("Check my moves", phone);
+    assert.match(await verdict(phone), /^Not solved/);
+    assert.deepEqual(await offScreen(phone, ".verdict, .moves button"), []);
+    await phone.close();
   });
 
   test("a double click is one move, and a verdict on moves cites no line", async () => {

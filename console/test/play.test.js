@@ -296,6 +296,26 @@ describe("the playground", () => {
     assert.deepEqual(await shown(), before);
   });
 
+  test("a changed run survives the top bar, with its moment", async () => {
+    await freePlay();
+    await command("crash 1");
+    await command("run 70ms");
+    const shown = async () => [await nodes(), await clock()];
+    const before = await shown();
+    for (const way of [["sandbox"], ["tours", "sandbox"]]) {
+      for (const fragment of way) await follow(page, fragment);
+      await click("Back to my run");
+      assert.deepEqual(await shown(), before);
+      assert.equal(await page.getByRole("button", { name: "Back to my run" }).count(), 0);
+    }
+    await page.getByRole("link", { name: "Tours", exact: true }).click();
+    await page.locator(".on-tours").waitFor();
+    await page.goBack();
+    await page.locator(".on-sandbox").waitFor();
+    await idle();
+    assert.deepEqual(await shown(), before);
+  });
+
   test("an error covers no button", async () => {
     await freePlay();
     for (const fail of [() => command("jump"), () => follow(page, "protocol=chess")]) {

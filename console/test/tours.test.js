@@ -472,6 +472,7 @@ describe("the tours", () => {
         );
         if ((await phone.locator(".logs:visible").count()) > (await phone.locator(".legend:visible").count()))
           outside.push("the logs have no key");
+        if (await phone.locator(".legend:visible > span:not(:visible)").count()) outside.push("a part of the key");
         for (const name of (await caption(phone)).match(/\b(Play|Send a write)\b/g) ?? [])
           if (!(await phone.locator(".tour").getByRole("button", { name, exact: true }).isVisible()))
             outside.push(name);

@@ -9,6 +9,9 @@ import { shortened } from "./words";
 const TEXT_PIXELS = 12; // As in stage.css.
 const VALUE_LENGTH_MAX = 7;
 const ANSWER_SHOWN_US = 120_000;
+/** How far a curve's control point may lie beside the straight line, as shares of its length, with the flattest first. */
+const BENDS = [0, 0.1, -0.1, 0.2, -0.2, 0.3, -0.3, 0.4, -0.4, 0.5, -0.5];
+const SAMPLES = Array.from({ length: 24 }, (_, index) => index / 24);
 
 const askedIn = ({ kind, value }: Request): string => `${kind} ${shortened(value, VALUE_LENGTH_MAX)}`.trim();
 
@@ -54,6 +57,31 @@ export function clientOf(trace: Trace, cursor: Cursor, layout: Layout): Calls | 
   return { rows, box: { left: 0, top: 0, right: 15 + widest, bottom: 22 + LINE_HEIGHT * rows.length } };
 }
 
+interface Point {
+  x: number;
+  y: number;
+}
+const distance = (one: Point, other: Point): number => Math.hypot(one.x - other.x, one.y - other.y);
+const between = (from: Point, to: Point, share: number): Point => ({
+  x: from.x + (to.x - from.x) * share,
+  y: from.y + (to.y - from.y) * share,
+});
+
+/** The control point of the flattest curve to a server that avoids the others. Otherwise a call would seem to go through one. */
+function bendOf(start: Point, server: Point, { places, radius }: Layout): Point {
+  const others = [...places.values()].filter((place) => place !== server);
+  const middle = between(start, server, 0.5);
+  const bends = BENDS.map((by) => ({
+    x: middle.x - (server.y - start.y) * by,
+    y: middle.y + (server.x - start.x) * by,
+  }));
+  const clearance = (bend: Point): number => {
+    const curve = SAMPLES.map((share) => between(between(start, bend, share), between(bend, server, share), share));
+    return Math.min(radius + 8, ...curve.flatMap((point) => others.map((other) => distance(point, other))));
+  };
+  return bends.reduce((best, bend) => (clearance(bend) > clearance(best) ? bend : best));
+}
+
 export function Client({
   trace,
   cursor,
@@ -72,13 +100,14 @@ export function Client({
         const isAnswered = tone === "good" || tone === "bad";
         if (!place || tone === "routine" || (isAnswered && cursor.us - (request.reply?.us ?? 0) > ANSWER_SHOWN_US))
           return null;
-        const share = 1 - (layout.radius + 8) / Math.max(1, Math.hypot(place.x - start.x, place.y - start.y));
-        const end = { x: start.x + (place.x - start.x) * share, y: start.y + (place.y - start.y) * share };
+        const bend = bendOf(start, place, layout);
+        const end = between(place, bend, (layout.radius + 8) / Math.max(1, distance(place, bend)));
         const [from, to] = isAnswered ? [end, start] : [start, end];
+        const path = `M${from.x} ${from.y} Q${bend.x} ${bend.y} ${to.x} ${to.y}`;
         return (
           <g key={`${request.frame} ${isAnswered}`} class={`call ${tone}`}>
-            <line x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
-            <circle r={5} cx={to.x} cy={to.y} style={{ "--dx": `${from.x - to.x}px`, "--dy": `${from.y - to.y}px` }} />
+            <path d={path} data-server={trace.name(request.server)} />
+            <circle r={5} style={{ offsetPath: `path("${path}")` }} />
           </g>
         );
       })}

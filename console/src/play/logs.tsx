@@ -289,10 +289,8 @@ export function Logs({ trace, frame }: Props): JSX.Element {
               <i class="entry term-1 in-memory" /> only in memory
             </span>
           )}
-          {termLegend && <span class="extra">{termLegend}</span>}
-          {leader && hasProgress && (
-            <span class="extra">▲ and next: the nextIndex of leader {leader.node.name}. match: its matchIndex.</span>
-          )}
+          {termLegend && <span>{termLegend}</span>}
+          {leader && hasProgress && <span>▲ and next: {leader.node.name}'s nextIndex. match: its matchIndex.</span>}
         </p>
       )}
     </>

@@ -72,8 +72,8 @@ function Playground(): JSX.Element {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [router] = useState(() => new Router(new Player(() => redraw(undefined))));
   useLayoutEffect(() => {
-    router.follow(location.hash);
-    router.resumeAfterReload();
+    const [navigation] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
+    router.follow(location.hash, navigation?.type === "reload");
     addEventListener("pagehide", () => router.noteMoment());
     // A run that was being computed may have rewritten the address since the link was followed.
     addEventListener("hashchange", (event) => router.follow(new URL(event.newURL).hash));

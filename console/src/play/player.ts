@@ -57,6 +57,8 @@ export class Player {
   moves?: Bookmark;
   /** Present while the run is the unchanged result of shrinking. */
   shrunk?: Shrunk;
+  /** The link to the run. The browser's address has already changed by the time that the page hears of another link. */
+  address = "";
   private stopAt?: Cursor;
   private passesViolations = false;
   private dwell = 0;
@@ -297,6 +299,7 @@ export class Player {
   private writeAddress(method: "replaceState" | "pushState" = "replaceState"): void {
     const actions = api.toLink({ actions: this.run?.actions }).slice(1);
     const link = this.place === undefined ? api.toLink(this.run ?? {}) : `#${this.place}${actions && `&${actions}`}`;
+    this.address = link;
     history[method](null, "", link === "#" || link.length > api.LINK_LENGTH_MAX ? location.pathname : link);
   }
 

@@ -1,13 +1,12 @@
 // Which page is shown, and the links that lead to each (docs/lab/playground.md).
 
-import { recall, remember } from "../common/storage";
 import { type Challenge, fetchChallenges, openChallenge } from "./challenges/challenge";
+import { momentOf, noteMoment } from "./moments";
 import type { Bookmark, Player } from "./player";
 import { fromLink, type Run, toLink } from "./run";
 import { fromTourLink, neighbourOf, openStep, type Position, type Stop } from "./steps";
 import type { Tour } from "./tours";
 
-const MOMENT_KEY = "quorate.moment";
 const FIRST_RUN = { protocol: "raft", scenario: "election" };
 /** The first page plays an election and one write: this scenario, up to the caption at which the client has its answer. */
 const COVER = { run: { protocol: "raft", scenario: "tour-replication" }, caption: 3 };
@@ -23,18 +22,22 @@ export type Page =
 export class Router {
   page: Page = { name: location.hash ? "loading" : "start" };
   challenges: Challenge[] = [];
-  /** The latest run with the user's own actions that another has replaced in the sandbox. */
+  /** The latest run with the user's own actions that was left in the sandbox. */
   replaced?: Bookmark;
 
   constructor(readonly player: Player) {}
 
   /** A wrong link gets an error. The present page stays, and if there is none, the list that the link belongs to opens. */
-  follow(fragment: string): void {
+  follow(fragment: string, isReload = false): void {
     const query = new URLSearchParams(fragment.slice(1));
-    void this.player.attempt(async () => {
+    this.change(async () => {
       try {
-        this.page = await this.pageOf(fragment);
+        const page = await this.pageOf(fragment);
+        const { run } = this.player;
+        const at = (isReload || query.has("do")) && !query.has("at") && momentOf(fragment);
+        if (run && at) await this.player.showAt({ run, at });
         scrollTo(0, 0);
+        return page;
       } catch (error) {
         if (this.page.name === "loading")
           this.page = await this.pageOf(
@@ -76,45 +79,41 @@ export class Router {
   }
 
   reopen(bookmark: Bookmark): void {
-    this.replaceRun(async () => {
-      await this.player.showAt(bookmark);
-      this.replaced = undefined;
-    });
+    this.replaceRun(() => this.player.showAt(bookmark));
   }
 
-  /** Browsers limit how often a page may change its address, so the moment is stored only when the page is left. */
+  /** Call it before the page is left. */
   noteMoment(): void {
-    const { name } = this.page;
-    const { at } = this.player.moves ?? this.player.bookmark;
-    remember(MOMENT_KEY, name === "sandbox" || name === "challenge" ? toLink({ text: location.hash }, at) : "");
+    const { page, player } = this;
+    if (player.run && (page.name === "sandbox" || page.name === "challenge"))
+      noteMoment(player.address, (player.moves ?? player.bookmark).at);
   }
 
-  resumeAfterReload(): void {
-    const [navigation] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
-    const { run, at } = fromLink(recall(MOMENT_KEY) ?? "");
-    if (navigation?.type !== "reload" || !at || run.text !== location.hash) return;
-    void this.player.attempt(async () => {
-      if (this.player.run && !this.player.error) await this.player.showAt({ run: this.player.run, at });
-    });
-  }
-
-  /** A run that the user has changed stays in `replaced`, and in the browser's history. */
+  /** A run that the user has changed stays in the browser's history. */
   private replaceRun(show: () => Promise<void>): void {
     this.change(async () => {
-      const before = this.player.bookmark;
+      const own = this.ownRun();
       await show();
-      if (this.page.name === "sandbox" && before.run.actions?.length) {
-        this.replaced = before;
-        history.replaceState(null, "", toLink(before.run, before.at));
+      if (own) {
+        history.replaceState(null, "", toLink(own.run, own.at));
         history.pushState(null, "");
       }
       return this.sandbox();
     });
   }
 
+  /** The run in the sandbox, if the user has changed it. */
+  private ownRun(): Bookmark | undefined {
+    return this.page.name === "sandbox" && this.player.run?.actions?.length ? this.player.bookmark : undefined;
+  }
+
+  /** Every change of the page goes through here, so that none loses the user's run or its moment. */
   private change(next: () => Promise<Page>): void {
     void this.player.attempt(async () => {
+      this.noteMoment();
+      const left = this.ownRun() ?? this.replaced;
       this.page = await next();
+      this.replaced = left && toLink(left.run) === toLink(this.player.run ?? {}) ? undefined : left;
     });
   }
 
