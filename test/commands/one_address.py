@@ -1,9 +1,9 @@
-"""`members transfer`, `history` and `watch` say only what they know, although --server names a single member."""
+"""Commands say only what they know, although --server names a single member or a port that others cannot use."""
 
 import shutil
 import subprocess
 
-from harness import cases, servers, waiting
+from harness import cases, servers, waiting, web
 from harness.cases import check, same
 from harness.cluster import Cluster, running, synced
 from harness.command_line import SUPER
@@ -73,6 +73,19 @@ def members_that_can_be_asked(options, cluster):
     check(("no server has" in said or "are not kept" in said) and "could not be asked" not in said, said)
 
 
+def an_admin_port_out_of_reach(options):
+    """The client port has all addresses, and the admin port only 127.0.0.1, as from another machine."""
+    server = web.with_admin(servers.tested(options, {"forceSync": "no", "clientPortAddress": "0.0.0.0"})).start()
+    try:
+        for words in (["doctor"], ["sessions"], ["why", "leader"], ["backup", server.home / "saved", *SUPER]):
+            said = subprocess.run([options.quorate, *words, "--server", f"127.0.0.2:{server.port}"],
+                                  capture_output=True, text=True, timeout=waiting.HANG_SECONDS).stderr
+            check(f"is running, but its admin port 127.0.0.2:{server.admin_port}" in said and "--admin" in said, said)
+        same(run(options, server, "sessions").returncode, 0, "the exit code on the server's host")
+    finally:
+        server.destroy()
+
+
 def main():
     options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
@@ -81,6 +94,7 @@ def main():
         report.run("members that cannot be asked", members_that_cannot_be_asked, options, cluster)
     with three(options, lists_client_ports=True) as cluster:
         report.run("members that can be asked", members_that_can_be_asked, options, cluster)
+    report.run("an admin port out of reach", an_admin_port_out_of_reach, options)
     report.finish()
 
 

@@ -217,6 +217,12 @@ Result<void> AdminPort::check_owner() {
   unsigned status = 0;
   if (auto sent = send(std::move(probe), collect_answer(ignored, owner_answer_bytes_max), status, &answerer);
       !sent && status == 0) {
+    if (!is_guessed_) {  // The user has named the client port, which has just answered.
+      sent.error().message = fmt::format(
+          "it is running, but its admin port {} cannot be reached ({}); by default that port listens only on "
+          "127.0.0.1, so run this on the server's host, or open a tunnel and name it with --admin",
+          name_, sent.error().message);
+    }
     return sent;
   }
   const Result<std::string> found =
