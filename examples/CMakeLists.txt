@@ -4,7 +4,7 @@ cmake_minimum_required(VERSION 4.4)
 project(quorate_examples LANGUAGES CXX)
 
 # The oldest version that has what these programs use. Later versions are accepted.
-find_package(Quorate 0.5 REQUIRED)
+find_package(Quorate 0.8 REQUIRED)
 
 set(examples fenced_lock master_election configuration_reload two_services group_member worker_queue cache sharding
              last_ticket unique_ids two_phase_commit outbox)

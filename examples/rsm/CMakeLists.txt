@@ -3,7 +3,7 @@
 cmake_minimum_required(VERSION 4.4)
 project(quorate_rsm_examples LANGUAGES CXX)
 
-find_package(QuorateRsm 0.5 REQUIRED)
+find_package(QuorateRsm 0.8 REQUIRED)
 
 add_executable(counter counter.cpp)
 target_link_libraries(counter PRIVATE Quorate::rsm)

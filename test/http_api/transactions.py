@@ -208,11 +208,23 @@ def the_manual(options):
     check("NotHolder" in said and "report" not in said.split()[-3:], f"a waiter has written: {said}")
 
 
+def the_claim_of_the_manual(options):
+    claim, = (json.loads(each) for each in manual.blocks((servers.ROOT / "docs/http-api.md").read_text(), "json")
+              if "/claims/7" in each)
+    with Fixture(options, count=1) as up:
+        up.post("txn", error="NoNode", **claim)
+        up.client().create("/claims")
+        same(up.post("txn", **claim)["succeeded"], True, "the first claim")
+        second = up.post("txn", **claim)
+        same((second["succeeded"], second["results"][-1]["data"]), (False, "host-a"), "the second claim")
+
+
 if __name__ == "__main__":
     given = servers.arguments(__doc__).parse_args()
     report = cases.Report(given.only)
     for case in (a_put_creates_or_replaces, a_put_takes_over_an_ephemeral, a_put_gives_what_it_asks_for,
                  a_get_needs_a_grant_to_read, a_small_request_takes_little_memory, reads_see_the_earlier_operations,
-                 else_runs_in_place_of_a_failure, a_counter_loses_no_increment, ttl_znodes, the_manual):
+                 else_runs_in_place_of_a_failure, a_counter_loses_no_increment, ttl_znodes, the_manual,
+                 the_claim_of_the_manual):
         report.run(case.__name__.replace("_", " "), case, given)
     report.finish()
